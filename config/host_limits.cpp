@@ -123,7 +123,7 @@ const host_limits& this_host() {
 }
 
 std::uint64_t volume_bytes_of(const std::filesystem::path& directory) {
-  static std::mutex mutex;
+  static std::mutex mutex; // any thread may parse a configuration
   static std::pair<std::filesystem::path, std::uint64_t> last;
   const std::lock_guard lock(mutex);
   if (directory == last.first) return last.second;

@@ -258,8 +258,7 @@ const key_spec key_specs[] = {
     {"storage.snapshot_rate", size_value{AT(storage.snapshot_rate), 0, 1024 * gib},
      "Maximum bytes per second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots also "
      "slow down while the log's syncs take longer than usual. Both limits are lifted while disk space or memory is "
-     "short, and "
-     "after the log has grown by three intervals between snapshots"},
+     "short, and after the log has grown by three intervals between snapshots"},
     {"storage.trailing_entries", count_value{AT(storage.trailing_entries), 0, 100'000'000},
      "Number of entries before a snapshot that stay in the log. A follower that was away briefly then needs no "
      "snapshot"},
@@ -268,8 +267,7 @@ const key_spec key_specs[] = {
     {"storage.reserve_bytes", size_value{AT(storage.reserve_bytes), 1 * mib, 1024 * gib},
      "Disk space that is kept for a full volume, on which votes, deletes and compaction continue. One segment of it is "
      "for the log, and the rest for a snapshot, which frees log files. At least one segment. A volume below 2GiB "
-     "lowers "
-     "the default"},
+     "lowers the default"},
     {"storage.quota_bytes", size_value{AT(storage.quota_bytes), 0, 1024 * gib},
      "Approximate maximum memory of the store. Above it, puts are refused; deletes and compaction continue. 0B: no "
      "limit. Set the same value on every member. It only applies when the cluster is created; `quorumd settings` shows "
