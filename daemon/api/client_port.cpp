@@ -8,6 +8,7 @@
 #include "daemon/api/http/http_connection.hpp"
 #include "daemon/api/http/http_router.hpp"
 #include "daemon/api/native/native_session.hpp"
+#include "daemon/node/state/memory_budget.hpp"
 #include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
 #include "wire/tls/named_server.hpp"
@@ -44,6 +45,8 @@ constexpr auto refusal_read_within = std::chrono::seconds(1);
 
 /// Places that only the admin socket may take, because guests on this machine can take the others.
 constexpr std::size_t admins_more = 4;
+
+constexpr std::size_t tight_divisor = 16; // of limits.clients_max
 
 std::size_t arrivals_max(const client_port::options& o) {
   return std::max<std::size_t>(std::min(o.handshakes_max, o.clients_max / 2), 4);
@@ -170,11 +173,9 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const listene
       refusal.emplace(wire::request_errc::denied, why);
     }
   }
-  const bool local = who || from_this_machine(s->remote());
   std::optional<counted> one;
   if (!refusal) {
-    one =
-        enter(connections_, options_.clients_max + (local ? options_.local_clients_more : 0) + (who ? admins_more : 0));
+    one = enter(connections_, places_for(from_this_machine(s->remote()), who != nullptr));
     if (!one) {
       one = enter(health_connections_, options_.health_clients_more);
       o.only_health = true;
@@ -197,6 +198,13 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const listene
     else
       p.sessions.spawn(serve_counted(&p, std::move(stream), o, &at, std::move(*one)));
   });
+}
+
+/// While memory is tight, a few places stay, so that clients can connect and delete keys.
+std::size_t client_port::places_for(bool is_local, bool is_admin) const {
+  if (is_admin) return options_.clients_max + options_.local_clients_more + admins_more;
+  const bool is_tight = options_.memory != nullptr && options_.memory->is_tight();
+  return options_.clients_max / (is_tight ? tight_divisor : 1) + (is_local ? options_.local_clients_more : 0);
 }
 
 coro::task<void> client_port::turn_away(std::unique_ptr<coro::stream> s, wire::request_errc why, std::string text,

@@ -26,7 +26,8 @@ namespace quorumd::api {
 /// The time limit of a health check without one. It is short because health checkers give up soon.
 inline constexpr std::chrono::milliseconds health_patience{1'000};
 /// The error for clients beyond limits.clients_max.
-inline constexpr const char* too_many_clients = "this node has as many clients as limits.clients_max allows";
+inline constexpr const char* too_many_clients =
+    "this node has as many clients as limits.clients_max and its memory allow";
 
 class keyspace_hosts;
 class keyspace_route;

@@ -226,6 +226,7 @@ class server final : private node::process_reports {
     if (settings_.auth.open_members_and_renewals == config::auto_switch::automatic)
       port.session.open_if_lenient = &node_->the_group().auth();
     port.routes = routes_;
+    port.memory = &node_->memory();
     port.session.jwt = &jwt_.keys();
     port.clients_max = open_files_.clients;
     clients_ = std::make_unique<api::client_port>(home(), loops, node_->the_group(), std::move(port), observer_);

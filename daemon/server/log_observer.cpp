@@ -427,7 +427,9 @@ void log_observer::accept_failed(const std::string& where, const std::string& wh
 }
 void log_observer::too_many(const std::string& remote) {
   say(severity::warn, {},
-      log_event("too_many_clients", "refused the client {client}: limits.clients_max connections are open", remote));
+      log_event("too_many_clients",
+                "refused the client {client}: limits.clients_max connections are open, or as many as fit into memory",
+                remote));
 }
 
 void warn_about_members(const config::settings& s, const wire::local_identity& self, const std::string& difference) {

@@ -6,6 +6,7 @@ import http.client
 import json
 import pathlib
 import re
+import resource
 import unittest
 import urllib.error
 import urllib.request
@@ -77,6 +78,25 @@ class MemoryLimit(unittest.TestCase):
             idle.request("POST", "/v3/kv/range", json.dumps({"key": b64("k")}))
             self.assertIn(b"header", idle.getresponse().read())
         self.assertLess(c.peak_mib(), before + 32)
+
+    def test_a_crowd_at_a_full_member_stops_no_put(self):
+        c = self.cluster(1)
+        c.admin("import", "-", stdin="".join(f"k{n}\t{'v' * 1000}\n" for n in range(33_000)))
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        with contextlib.ExitStack() as crowd:
+            for _ in range(2000):  # below limits.clients_max
+                watcher = crowd.enter_context(contextlib.closing(http.client.HTTPConnection(c.client(0), timeout=60)))
+                watcher.request("POST", "/v3/watch", json.dumps({"create_request": {"key": b64("w")}}))
+                answer = crowd.enter_context(watcher.getresponse())
+                if answer.status != 200 or b"created" not in answer.readline():
+                    break
+            self.assertIn("as many as fit into memory", c.log(0))
+            c.admin("put", "beside", "1")
+            self.assertNotIn("nearly reached its memory limit", c.log(0))
+        self.assertLess(c.peak_mib(), LIMIT_MIB)
+        eventually(lambda: c.cli(0, "put", "again", "1"))
 
     def test_the_histories_of_many_tenants(self):
         c = self.cluster(1)

@@ -50,6 +50,8 @@ class memory_budget {
   /// Reads the gauge, unless the last reading is recent. Every turn of a group calls it.
   void measure(coro::time_point now);
   [[nodiscard]] bool is_short() const { return heap_room_ == 0; }
+  /// Whether the heap is so near its bound that further connections would make the member short.
+  [[nodiscard]] bool is_tight() const { return heap_room_ < own_limit_ / 16; }
 
   /// A group begins or ceases to load the keys of a snapshot. They count as stored from the beginning.
   void count_loading(bool begins) { loading_groups_ += begins ? 1 : -1; }
@@ -99,8 +101,8 @@ class memory_budget {
   std::string smallest_member_;        ///< under the mutex
   std::string short_peer_;             ///< likewise
   coro::time_point peer_exhausted_at_; ///< likewise
-  std::mutex measuring_;
-  coro::time_point measure_at_;                             ///< under measuring_
+  std::mutex measuring_;        ///< only tried: one of the groups' loops measures, and the others never wait for it
+  coro::time_point measure_at_; ///< under measuring_
   coro::time_point exhausted_at_ = coro::time_point::max(); ///< likewise
 };
 
