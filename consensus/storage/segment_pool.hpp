@@ -25,8 +25,8 @@ namespace quorumd::storage {
 /// The pool prepares no segment in the space of the next snapshots while one of them is about to free the log. The log
 /// then waits, which also slows down a follower, whose leader knows nothing of this volume.
 ///
-/// step() runs on the preparation worker and does one short piece of
-/// work. Any thread may call the other functions, which do not access the disk.
+/// step() runs on the preparation worker and does one short piece of work. Any thread may call the other functions,
+/// which do not access the disk.
 class segment_pool {
  public:
   segment_pool(file_system& fs, std::string directory, const wal_options& options);

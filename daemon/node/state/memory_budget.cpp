@@ -34,6 +34,11 @@ void memory_budget::measure(coro::time_point now) {
   is_exhausted_ = now >= exhausted_at_;
 }
 
+bool memory_budget::is_tight() const {
+  constexpr std::uint64_t margin_bytes_max = std::uint64_t{64} << 20;
+  return heap_room_ < std::min(own_limit_ / 16, margin_bytes_max);
+}
+
 std::uint64_t memory_budget::capacity_beyond(std::uint64_t bytes) const {
   const std::uint64_t limit = least_limit_;
   if (limit == 0) return UINT64_MAX;

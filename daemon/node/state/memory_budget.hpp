@@ -51,7 +51,7 @@ class memory_budget {
   void measure(coro::time_point now);
   [[nodiscard]] bool is_short() const { return heap_room_ == 0; }
   /// Whether the heap is so near its bound that further connections would make the member short.
-  [[nodiscard]] bool is_tight() const { return heap_room_ < own_limit_ / 16; }
+  [[nodiscard]] bool is_tight() const;
 
   /// A group begins or ceases to load the keys of a snapshot. They count as stored from the beginning.
   void count_loading(bool begins) { loading_groups_ += begins ? 1 : -1; }

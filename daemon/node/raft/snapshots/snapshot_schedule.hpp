@@ -51,8 +51,8 @@ class snapshot_schedule {
   const snapshot_policy policy_;
   log_index last_;
   std::uint64_t largest_bytes_ = 0; ///< the state's size at any snapshot so far
-  std::int64_t logged_at_last_ =
-      0; ///< about log_budget::logged_bytes at the newest snapshot; negative before the start
+  /// About log_budget::logged_bytes at the newest snapshot; negative if that was before the start.
+  std::int64_t logged_at_last_ = 0;
   std::uint64_t covered_bytes_ = 0; ///< the WAL between the newest snapshot and the one before
 };
 
