@@ -135,6 +135,14 @@ class Start(EtcdLikeTest):
         c.launch(2)
         eventually(lambda: "7h" in quorumd("settings", "--endpoint", c.url(2)).stdout)
 
+    def test_a_retention_that_the_leader_lacks_waits_and_says_so(self):
+        c = self.cluster(AS_ETCD, 3)
+        c.launch(0)
+        c.launch(1)
+        eventually(lambda: "storage.quota_bytes" in quorumd("settings", "--endpoint", c.url()).stdout)
+        c.launch(2, "--auto-compaction-retention=7h")
+        eventually(lambda: "--auto-compaction-retention takes effect when" in c.log(2))
+
     def test_large_requests(self):
         c = self.cluster(AS_ETCD, 3, ["--max-request-bytes=33554432", "--max-txn-ops=10000", "--election-timeout=2000"]).start()
         follower, away = ((c.leader() + n) % 3 for n in (1, 2))
