@@ -27,6 +27,9 @@ class Refused(Exception):
         self.kind = kind
 
 
+# It ends when the other members answer. See docs/reference/keyspace-rules.md.
+LOST_ROUTES = "its file 'routes' is damaged"
+
 # etcd's clients tell its errors apart by their texts.
 ETCD_ERRORS = (
     ("UNKNOWN", "too many requests", Kind.OVERLOADED),
@@ -37,7 +40,7 @@ ETCD_ERRORS = (
     ("RESOURCE_EXHAUSTED", "database space exceeded", Kind.NO_SPACE),
     ("RESOURCE_EXHAUSTED", "the answer would take more than", Kind.ANSWER_TOO_LARGE),
     ("RESOURCE_EXHAUSTED", "sorted_answer_bytes_max", Kind.ANSWER_TOO_LARGE),
-    ("RESOURCE_EXHAUSTED", "do not fit into one answer", Kind.ANSWER_TOO_LARGE),
+    ("RESOURCE_EXHAUSTED", "the keys or leases take more memory", Kind.ANSWER_TOO_LARGE),
     ("UNAUTHENTICATED", "invalid auth token", Kind.TOKEN),
     ("PERMISSION_DENIED", "permission denied", Kind.DENIED),
     ("OUT_OF_RANGE", "compacted", Kind.COMPACTED),
@@ -48,6 +51,7 @@ ETCD_ERRORS = (
     ("FAILED_PRECONDITION", "is not granted", Kind.ABSENT),
     ("FAILED_PRECONDITION", "already exists", Kind.EXISTS),
     ("FAILED_PRECONDITION", "not leader", Kind.UNAVAILABLE),
+    ("FAILED_PRECONDITION", LOST_ROUTES, Kind.UNAVAILABLE),
     ("INTERNAL", "RST_STREAM", Kind.UNAVAILABLE),
     ("UNAVAILABLE", "", Kind.UNAVAILABLE),
     ("DEADLINE_EXCEEDED", "", Kind.UNAVAILABLE),
@@ -69,4 +73,4 @@ def of_etcd_api(status: str, text: str) -> Refused:
 def of_native(code: int, store_code: int, text: str) -> Refused:
     if code == NATIVE_STORE_CODE:
         return Refused(STORE_ERRORS.get(store_code, Kind.OTHER), f"store error {store_code}: {text}")
-    return Refused(NATIVE_ERRORS.get(code, Kind.OTHER), f"error {code}: {text}")
+    return Refused(Kind.UNAVAILABLE if LOST_ROUTES in text else NATIVE_ERRORS.get(code, Kind.OTHER), f"error {code}: {text}")
