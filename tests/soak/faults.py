@@ -9,6 +9,7 @@ import time
 import damage
 from client import Client
 from draws import Draws
+from limits import IO_ERROR_EXIT_CODE
 from refusals import TRANSIENT, Refused
 from situation import Situation
 from workloads.accounts import may_administer
@@ -17,7 +18,6 @@ from workloads.ledger import Ledger
 # The chance that a round has the fault.
 CHANCES = {"restart": 0.3, "leave": 0.2, "outage": 0.25, "damage": 0.25, "pause": 0.3, "neighbour": 0.3, "move": 0.15, "learner": 0.1}
 LEARNER_URLS = ("http://127.0.2.1:2380", "http://127.0.2.2:2380")  # nobody listens there
-IO_ERROR_EXIT_CODE = 74
 
 
 class Faults:
@@ -61,6 +61,9 @@ class Faults:
         def all_serve() -> bool:
             if self._bad in self._members.damaged and self._bad != self.away and not self._members.runs(self._bad):
                 self._revive(self._bad)
+            for i in self._present():
+                if self._members.lives[i].may_start_again:
+                    self._start(i)
             return all(map(self._has_served, self._present()))
 
         while self._situation.loading() and not all_serve():
@@ -178,6 +181,7 @@ class Faults:
             if copies:
                 subprocess.run(["cp", "-a", "--reflink=auto", self._members.data(i), files], capture_output=True, check=False)
             if fills:
+                self._members.crowded.add(i)
                 volume.fill(files / "filler")
             self._situation.sleep(self._draws.between(1, 5))
             for number in range(self._draws.choice((0, 0, 1, 3)) if i not in self._members.damaged else 0):
@@ -185,9 +189,11 @@ class Faults:
                 if fills:
                     volume.fill(files / f"filler{number}")
                 self._start(i)
-                self._situation.wait_for(lambda: self._has_served(i), 1.5)
+                if not self._situation.wait_for(lambda: self._has_served(i), 1.5):
+                    break
         finally:
             shutil.rmtree(files, ignore_errors=True)
+            self._members.crowded.discard(i)
         self.await_service()
 
     def move(self) -> None:

@@ -15,6 +15,7 @@ KEYSPACE_QUOTA_LEAST = 2 * MIB
 FULL_SHARE = 0.8  # a store is never full below this share of its quota
 WATCH_BYTES = 512
 ELECTION_TIMEOUT_S = 0.3
+IO_ERROR_EXIT_CODE = 74
 
 # An upper bound of the memory of a key or a lease, besides its bytes.
 RECORD_BYTES = 200

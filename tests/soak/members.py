@@ -28,7 +28,9 @@ class Life:
     member: int
     process: "subprocess.Popen[bytes]"
     began: float
+    began_crowded: bool = False  # a neighbour had filled its volume
     has_served: bool = False
+    may_start_again: bool = False  # it has ended in a way that a supervisor mends
     peak_bytes: int = 0
     sent: signal.Signals | None = None
 
@@ -42,6 +44,7 @@ class Members(Cluster):
         self.lives: dict[int, Life] = {}  # the last one of each member
         self.births: queue.SimpleQueue[Life] = queue.SimpleQueue()  # for the monitor, which must miss none
         self.damaged: dict[int, str] = {}  # members whose files were damaged, and the last kind of damage
+        self.crowded: set[int] = set()  # members whose volume a neighbour has filled
         self._joins: dict[int, str] = {}
         super().__init__("soak", plan.members, (f"runtime.memory_bytes={plan.memory}",), start=False)
 
@@ -89,7 +92,7 @@ class Members(Cluster):
 
     def start(self, i: int) -> None:
         super().start(i)
-        self.lives[i] = Life(i, cast("subprocess.Popen[bytes]", self.processes[i]), time.monotonic())
+        self.lives[i] = Life(i, cast("subprocess.Popen[bytes]", self.processes[i]), time.monotonic(), i in self.crowded)
         self.births.put(self.lives[i])
 
     def join_at_next_start(self, i: int, other: int) -> None:
@@ -101,6 +104,12 @@ class Members(Cluster):
 
     def runs(self, i: int) -> bool:
         return i in self.lives and self.lives[i].process.poll() is None
+
+    def found_no_room(self, life: Life) -> bool:
+        """Whether it failed to start on a volume that a neighbour has filled, with its reserve used up."""
+        reserve = self.data(life.member) / "wal/reserve"
+        return (life.began_crowded and not life.has_served and life.process.poll() == limits.IO_ERROR_EXIT_CODE
+                and not (reserve.exists() and reserve.stat().st_size))
 
     def running(self) -> list[int]:
         return [i for i in range(self.nodes) if self.runs(i)]

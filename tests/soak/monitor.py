@@ -87,7 +87,10 @@ class Monitor:
     def _judge_exit(self, life: Life, code: int) -> None:
         i = life.member
         self._situation.note(f"n{i + 1} has ended with {code}, after a peak of {life.peak_bytes // MIB} MiB")
-        if verdict := judges.exit_verdict(code, life.sent, i in self._members.damaged):
+        if self._members.found_no_room(life):
+            self._situation.tally["starts without room"] += 1
+            life.may_start_again = True
+        elif verdict := judges.exit_verdict(code, life.sent, i in self._members.damaged):
             complaint = self._members.last_complaint(i)
             self._situation.abandon(f"{verdict}: {complaint[:120]}",
                                     f"n{i + 1}: {complaint}\ndamage: {self._members.damaged or 'none'}")
