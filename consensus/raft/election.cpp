@@ -279,7 +279,17 @@ bool core::state::grant_waits(node_id candidate) const {
          std::any_of(held.begin(), held.end(), [&](const held_message& h) { return grants(h.what); });
 }
 
+// A follower has answered with a later term. It may have no leader either, like a member whose log has lost its end.
+// The others would wait a whole timeout, so this node asks at once. They refuse the pre-vote if they have a new leader.
+void core::state::yield_to_term(term later) {
+  const bool asks_again = leading() != nullptr && !leading()->transferee;
+  become_follower(later, node_id());
+  if (asks_again) election_due = now + 1;
+}
+
 void core::state::receive(node_id from, const vote_request& m) {
+  // A leader asks for a later term only after it has stepped down, so it needs this node's loyalty no more.
+  if (m.term > current_term && known_leader() == from) step_down();
   if (m.pre_vote) {
     receive_pre_vote(from, m);
     return;

@@ -36,7 +36,7 @@ boost::system::result<proposed, propose_error> core::state::propose(std::span<pr
 
 // Notes that the sender answered, and returns its progress. Null if the answer does not belong to this leadership.
 follower_progress* core::state::answered(node_id from, term t, std::uint64_t round) {
-  if (t > current_term) become_follower(t, node_id());
+  if (t > current_term) yield_to_term(t);
   leader_role* l = leading();
   if (l == nullptr || t < current_term || round > l->round) return nullptr;
   follower_progress* p = peer(from);

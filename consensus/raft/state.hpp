@@ -67,6 +67,7 @@ struct core::state {
   void become_follower(term t, node_id leader);
   void become_leader();
   void step_down();
+  void yield_to_term(quorumd::term later);
   void receive(node_id from, const vote_request& m);
   void receive_pre_vote(node_id from, const vote_request& m);
   void receive(node_id from, const vote_response& m);

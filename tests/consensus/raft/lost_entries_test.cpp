@@ -74,6 +74,30 @@ TEST_CASE("a member that had its lost entries again may lose them to a leader li
   CHECK(votes_for_log(s, 2, 2, true));
 }
 
+TEST_CASE("a leader that a returning member deposes by its term asks for votes at once") {
+  subject s(options_of(1), state_with(3, {1}, 1));
+  s.win(3);
+  s.c.step(id(2), heartbeat_response{.term = term(9), .round = 0, .sent_us = 0, .promise_us = 0});
+  s.settle();
+  s.tick(1);
+  CHECK(s.c.soft().role == role::pre_candidate);
+}
+
+TEST_CASE("a follower protects its leader from all candidates but the leader itself") {
+  for (const std::uint64_t candidate : {2U, 3U}) {
+    subject s(options_of(1), state_with(3, {1}, 1));
+    s.c.step(id(2), append_after(1, 1, 1, {}, 0));
+    s.settle();
+    s.c.step(
+        id(candidate),
+        vote_request{
+            .term = term(4), .last_index = log_index(1), .last_term = term(1), .pre_vote = true, .transfer = false});
+    const auto answers = all_of<vote_response>(s.settle());
+    REQUIRE(answers.size() == 1);
+    CHECK(answers[0].second.granted == (candidate == 2));
+  }
+}
+
 TEST_CASE("a member withdraws from a leader that has committed other entries, and keeps its log") {
   const snapshot_mark other{.index = log_index(3), .term = term(2), .members = voters(3)};
   for (const message& m : std::initializer_list<message>{append_after(2, 2, 1, {2}, 3), append_after(2, 3, 2, {}, 3),
