@@ -46,7 +46,13 @@ constexpr auto refusal_read_within = std::chrono::seconds(1);
 /// Places that only the admin socket may take, because guests on this machine can take the others.
 constexpr std::size_t admins_more = 4;
 
-constexpr std::size_t tight_divisor = 16; // of limits.clients_max
+using squeeze = node::memory_budget::squeeze;
+
+/// The number of places, if that step of the squeeze lowers it.
+std::size_t places_from(squeeze step, const client_port::options& o) {
+  const bool is_lowered = o.memory != nullptr && o.memory->connection_squeeze() >= step;
+  return is_lowered ? std::min(o.clients_max, o.memory->assured_connections()) : o.clients_max;
+}
 
 std::size_t arrivals_max(const client_port::options& o) {
   return std::max<std::size_t>(std::min(o.handshakes_max, o.clients_max / 2), 4);
@@ -175,7 +181,10 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const listene
   }
   std::optional<counted> one;
   if (!refusal) {
-    one = enter(connections_, places_for(from_this_machine(s->remote()), who != nullptr));
+    if (options_.memory != nullptr) options_.memory->measure(home_.now());
+    const std::size_t for_local = who || from_this_machine(s->remote()) ? options_.local_clients_more : 0;
+    one = enter(connections_,
+                (who ? options_.clients_max + admins_more : places_from(squeeze::newcomers, options_)) + for_local);
     if (!one) {
       one = enter(health_connections_, options_.health_clients_more);
       o.only_health = true;
@@ -200,11 +209,21 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const listene
   });
 }
 
-/// While memory is tight, a few places stay, so that clients can connect and delete keys.
-std::size_t client_port::places_for(bool is_local, bool is_admin) const {
-  if (is_admin) return options_.clients_max + options_.local_clients_more + admins_more;
-  const bool is_tight = options_.memory != nullptr && options_.memory->is_tight();
-  return options_.clients_max / (is_tight ? tight_divisor : 1) + (is_local ? options_.local_clients_more : 0);
+bool client_port::places_are_scarce() const {
+  return connections_.load() * 8 > places_from(squeeze::guests, options_) * 7 || handshakes_are_full();
+}
+
+/// Closes the newest connections, half of them at a time, because the memory may suffice before all have left.
+void client_port::recall_places(place& p) {
+  const std::size_t all = connections_.load();
+  const std::size_t kept = places_from(squeeze::all, options_) + options_.local_clients_more + admins_more;
+  std::size_t due = all <= kept ? 0 : (all - kept) / 2 / places_.size() + 1;
+  for (auto newest = p.open.rbegin(); due != 0 && newest != p.open.rend(); ++newest) {
+    connection& c = *newest->second;
+    if (c.profile().is_admin) continue;
+    c.dismiss("the keys need its memory. Raise the memory limit, or spread the clients over more members");
+    --due;
+  }
 }
 
 coro::task<void> client_port::turn_away(std::unique_ptr<coro::stream> s, wire::request_errc why, std::string text,
@@ -264,7 +283,9 @@ void client_port::look_after_all(place& p) {
                                : "it sent no complete request within limits.handshake_timeout");
     n->stream.close();
   }
-  for (const auto& [id, c] : p.open) c->look_after(now, places_are_scarce());
+  const bool is_crowded = places_are_scarce();
+  for (const auto& [id, c] : p.open) c->look_after(now, is_crowded);
+  recall_places(p);
 }
 
 coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o,

@@ -50,7 +50,7 @@ class client_port {
     std::size_t queues_bytes_max = std::size_t{256} * 1024 * 1024;  ///< for requests and replies of all clients
     std::size_t watches_bytes_max = std::size_t{256} * 1024 * 1024; ///< for watches and waiting calls of all clients
     std::shared_ptr<const node::route_table> routes = std::make_shared<node::route_table>();
-    const node::memory_budget* memory = nullptr; ///< the process's memory; null: only `clients_max` limits connections
+    node::memory_budget* memory = nullptr; ///< the process's memory; null: only `clients_max` limits connections
   };
   /// At most so many connections to listen.metrics.
   static constexpr std::size_t watched_max = 64;
@@ -166,10 +166,8 @@ class client_port {
   void look_after_soon(place& p);
   void look_after_all(place& p);
   [[nodiscard]] bool handshakes_are_full() const { return handshakes_.load() >= options_.handshakes_max; }
-  [[nodiscard]] std::size_t places_for(bool is_local, bool is_admin) const;
-  [[nodiscard]] bool places_are_scarce() const {
-    return connections_.load() * 8 > options_.clients_max * 7 || handshakes_are_full();
-  }
+  [[nodiscard]] bool places_are_scarce() const;
+  void recall_places(place& p);
   coro::task<void> tell_connections(void (connection::*what)());
 
   coro::loop& home_;

@@ -17,7 +17,7 @@ struct client_survey::round {
       const auto found = l.open.find(request.id);
       if (found == l.open.end() || !within.has(found->second->profile())) return;
       rows.push_back(found->second->row());
-      return found->second->dismiss();
+      return found->second->dismiss("an operator asked for it");
     }
     const std::size_t most = rows.size() + client::client_rows_max + 1;
     for (auto at = l.open.upper_bound(request.id); at != l.open.end() && rows.size() != most; ++at)

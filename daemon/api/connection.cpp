@@ -288,9 +288,9 @@ client::client_row connection::row() {
   return r;
 }
 
-void connection::dismiss() {
+void connection::dismiss(const std::string& why) {
   if (broken_) return;
-  observer_.bad_client(stream_->remote(), "an operator asked for it");
+  observer_.bad_client(stream_->remote(), why);
   break_off();
 }
 

@@ -41,8 +41,8 @@ class connection : protected connection_events {
   /// Checks regularly that the client sends whole requests and reads its replies, and lets the reader continue if there
   /// is room. `crowded`: places for clients are scarce.
   void look_after(coro::time_point now, bool crowded);
-  /// An operator closes it.
-  void dismiss();
+  /// Closes it, and logs the reason.
+  void dismiss(const std::string& why);
 
   [[nodiscard]] bool broken() const { return broken_; }
   [[nodiscard]] const client_profile& profile() const { return service_.profile(); }

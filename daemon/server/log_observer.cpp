@@ -135,9 +135,10 @@ void log_observer::log_end_lost(const std::string& what) {
 }
 void log_observer::lacks_entries(bool lacks) {
   if (lacks)
-    telemetry::warn("entries_missing",
-                    "this member may lack writes that it has acknowledged. Until it has them again, "
-                    "it helps to elect no leader that may lack them. Without a leader, see 'quorumd status'");
+    telemetry::warn(
+        "entries_missing",
+        "this member may lack writes that it has acknowledged. Until it has them again, "
+        "it helps to elect no leader that may lack them. Without a leader, run 'quorumd status' at its admin socket");
   else
     telemetry::info("entries_regained", "this member has all writes again that it had acknowledged");
 }

@@ -122,9 +122,12 @@ node::node_options node_options_of(const config::settings& s) {
       .length_s =
           static_cast<kv::unix_seconds>(std::chrono::ceil<std::chrono::seconds>(s.history.deletion_grace).count()),
       .stores_bytes_max = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE) / 2)};
-  // Each snapshot has the spared history too, and a volume must hold two of them and the log.
-  if (const std::uint64_t volume_bytes = config::volume_bytes_of(s.node.data_dir); volume_bytes != 0)
+  // Each snapshot has the history too, and a volume must hold two of them and the log.
+  if (const std::uint64_t volume_bytes = config::volume_bytes_of(s.node.data_dir); volume_bytes != 0) {
+    constexpr std::uint64_t log_segments_least = 7;
+    o.volume_capacity_bytes = (volume_bytes - std::min(volume_bytes, log_segments_least * s.storage.segment_bytes)) / 2;
     o.group.grace.stores_bytes_max = std::min(o.group.grace.stores_bytes_max, volume_bytes / 4);
+  }
   o.group.pins.history_bytes_max = s.history.pinned_bytes_max;
   o.group.waiting_max = s.limits.inflight_requests_max;
   // A slow follower may leave twice as much unacknowledged as is on its way to a majority.

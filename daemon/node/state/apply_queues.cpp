@@ -55,13 +55,17 @@ void apply_queues::remove(kv::keyspace_id id) {
   idle_hash_ -= q.hash;
   stored_bytes_ -= q.stored_bytes;
   history_bytes_ -= q.history_bytes;
+  account_bytes_ -= q.account_bytes;
   others_.erase(id);
 }
 
 void apply_queues::count_memory() {
   const applier& root = *root_.state;
   const std::uint64_t history = root.compacts_for_memory() ? root.store().history_bytes() + history_bytes_ : 0;
-  const usage now{.live_bytes = stored_bytes() - history, .history_bytes = history, .stores = 1 + others_.size()};
+  const std::uint64_t besides =
+      root.store().accounts().bytes() + account_bytes_ + others_.size() * empty_keyspace_bytes;
+  const usage now{
+      .live_bytes = stored_bytes() - history + besides, .history_bytes = history, .stores = 1 + others_.size()};
   const usage before = std::exchange(counted_, now);
   if (now.live_bytes != before.live_bytes) memory_->resized(before.live_bytes, now.live_bytes);
   if (history != before.history_bytes) memory_->history_resized(before.history_bytes, history);
@@ -200,6 +204,8 @@ void apply_queues::count(queue& q) {
     stored_bytes_ += q.stored_bytes;
     history_bytes_ -= std::exchange(q.history_bytes, q.state->store().history_bytes());
     history_bytes_ += q.history_bytes;
+    account_bytes_ -= std::exchange(q.account_bytes, q.state->store().accounts().bytes());
+    account_bytes_ += q.account_bytes;
   }
   if (!q.state->drained()) return;
   q.busy = false;

@@ -51,7 +51,7 @@ class apply_queues {
 
   // --- for the owner ---
   void set_owner(owner& o) { owner_ = &o; }
-  /// Tells the budget the size of the stores.
+  /// Tells the budget the memory of the keyspaces, with their users and roles.
   void count_memory();
   /// The applier is idle. `holder` keeps it in memory.
   void add(kv::keyspace_id id, applier& state, std::uint64_t index_offset, std::weak_ptr<void> holder);
@@ -105,6 +105,7 @@ class apply_queues {
   /// Likewise, for one tenant, which must exist. Its place is 0.
   void visit_one(kv::keyspace_id id, const visitor& visit) { visit_each({&others_.at(id)}, visit); }
 
+  static constexpr std::size_t empty_keyspace_bytes = std::size_t{10} * 1024;
   static constexpr std::size_t queued_bytes_max = std::size_t{64} * 1024 * 1024;
 
  private:
@@ -116,6 +117,7 @@ class apply_queues {
     std::uint64_t hash = 0; ///< its part of idle_hash_
     std::uint64_t stored_bytes = 0;
     std::uint64_t history_bytes = 0;
+    std::uint64_t account_bytes = 0;
     std::optional<kv::timeline_id> timeline{}; ///< the group's, when its present store last began one
   };
   struct usage {
@@ -160,6 +162,7 @@ class apply_queues {
   std::size_t queued_bytes_ = 0;
   std::uint64_t stored_bytes_ = 0;  ///< without the root keyspace
   std::uint64_t history_bytes_ = 0; ///< a part of stored_bytes_
+  std::uint64_t account_bytes_ = 0; ///< without the root keyspace
   std::uint64_t idle_hash_ = 0;     ///< the sum over the queues that are not busy
   std::deque<std::shared_ptr<open_mark>> marks_;
 };

@@ -32,11 +32,29 @@ void memory_budget::measure(coro::time_point now) {
   heap_room_ = limit == 0 ? UINT64_MAX : most - std::min(most, heap_->used_bytes(most));
   exhausted_at_ = is_short() ? std::min(exhausted_at_, now + exhausted_after) : coro::time_point::max();
   is_exhausted_ = now >= exhausted_at_;
+  squeeze_ = next_squeeze(now, limit);
 }
 
-bool memory_budget::is_tight() const {
-  constexpr std::uint64_t margin_bytes_max = std::uint64_t{64} << 20;
-  return heap_room_ < std::min(own_limit_ / 16, margin_bytes_max);
+memory_budget::squeeze memory_budget::next_squeeze(coro::time_point now, std::uint64_t limit_bytes) {
+  constexpr std::uint64_t step_bytes_max = std::uint64_t{32} << 20;
+  const std::uint64_t step = std::min(limit_bytes / 32, step_bytes_max);
+  const std::uint64_t room = heap_room_;
+  squeezes_all_at_ = room < step ? std::min(squeezes_all_at_, now + squeezes_all_after) : coro::time_point::max();
+  if (now >= squeezes_all_at_) return squeeze::all;
+  if (room < 2 * step) return squeeze::newcomers;
+  return room < 3 * step ? squeeze::guests : squeeze::none;
+}
+
+/// A replay may take half of the heap beyond the capacity. Half of that margin is divided among the groups evenly, and
+/// half by their sizes. So some group exceeds its share if the sum does, and no large snapshot is taken for little
+/// gain.
+bool memory_budget::must_forget_peak(std::uint64_t group_bytes, std::uint64_t shrunk_bytes) const {
+  const std::uint64_t limit = least_limit_;
+  if (limit == 0) return false;
+  const std::uint64_t margin = (heap_bytes_max_of(limit) - capacity_of(limit)) / 2;
+  if (shrunk_ <= free_bytes() + margin) return false;
+  const double part = static_cast<double>(group_bytes) / static_cast<double>(stored_bytes() + free_bytes() + 1);
+  return static_cast<double>(shrunk_bytes) > static_cast<double>(margin) / 2 * (1.0 / wire::groups_max + part);
 }
 
 std::uint64_t memory_budget::capacity_beyond(std::uint64_t bytes) const {
@@ -72,7 +90,9 @@ bool memory_budget::must_wait(std::uint64_t growth_bytes) const {
 std::uint64_t memory_budget::history_bytes_max() const {
   const std::uint64_t left = free_bytes_without_history();
   const std::uint64_t share = left == 0 ? UINT64_MAX : left / 2 / std::max<std::uint64_t>(stores_, 1);
-  return std::max(room_bytes(), std::min(share, kv::history_bytes_least));
+  const std::uint64_t volume = volume_capacity_;
+  const std::uint64_t on_volume = volume == UINT64_MAX ? volume : volume - std::min(volume, stored_bytes());
+  return std::max(std::min(room_bytes(), on_volume), std::min(share, kv::history_bytes_least));
 }
 
 /// Spared versions may take the free capacity, and a third of the memory beyond the capacity.

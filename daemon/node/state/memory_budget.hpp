@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <mutex>
 #include <string>
@@ -24,6 +25,7 @@ class memory_budget {
  public:
   static constexpr std::chrono::milliseconds measure_every{5};
   static constexpr std::chrono::seconds exhausted_after{1};
+  static constexpr std::chrono::milliseconds squeezes_all_after{200};
 
   /// The gauge may be null. Otherwise it must outlive the last measure().
   explicit memory_budget(std::string own_name = {}, heap_gauge* heap = nullptr)
@@ -33,6 +35,8 @@ class memory_budget {
   /// This process's limit; 0: none.
   void set_own_limit(std::uint64_t bytes) { own_limit_ = bytes; }
   [[nodiscard]] std::uint64_t own_limit() const { return own_limit_; }
+  /// History also yields so that the stores stay below this size, whose snapshots fit on this member's volume.
+  void set_volume_capacity(std::uint64_t bytes) { volume_capacity_ = bytes; }
   /// Sets the capacity by the limit of that member; 0: no member has one.
   void fit_to(const std::string& member, std::uint64_t limit_bytes);
 
@@ -47,11 +51,25 @@ class memory_budget {
   void recounted(std::uint64_t from, std::uint64_t to) { stores_ += to - from; }
   [[nodiscard]] std::uint64_t stored_bytes() const { return live_ + history_; }
 
-  /// Reads the gauge, unless the last reading is recent. Every turn of a group calls it.
+  /// The distance of one group's stores from their peak has changed; see replay_peak.
+  void shrinkage_changed(std::uint64_t from_bytes, std::uint64_t to_bytes) { shrunk_ += to_bytes - from_bytes; }
+  /// Whether the peaks of all groups together exceed the memory, and a group with these figures has its part in that.
+  [[nodiscard]] bool must_forget_peak(std::uint64_t group_bytes, std::uint64_t shrunk_bytes) const;
+
+  /// Reads the gauge, unless the last reading is recent. Call it in each turn of a group, and for each new connection.
   void measure(coro::time_point now);
   [[nodiscard]] bool is_short() const { return heap_room_ == 0; }
-  /// Whether the heap is so near its bound that further connections would make the member short.
-  [[nodiscard]] bool is_tight() const;
+
+  /// Connections yield in these steps before the member is short, because that stops all puts.
+  enum class squeeze : std::uint8_t {
+    none,
+    guests,    ///< connections without a role leave
+    newcomers, ///< no more than assured_connections() are admitted
+    all,       ///< those beyond that number leave. A short burst of requests does not cause this
+  };
+  [[nodiscard]] squeeze connection_squeeze() const { return squeeze_; }
+  /// So many connections fit beside full stores, even with all their buffers.
+  [[nodiscard]] std::size_t assured_connections() const { return static_cast<std::size_t>(own_limit_ >> 20); }
 
   /// A group begins or ceases to load the keys of a snapshot. They count as stored from the beginning.
   void count_loading(bool begins) { loading_groups_ += begins ? 1 : -1; }
@@ -81,6 +99,7 @@ class memory_budget {
   [[nodiscard]] bool is_overdrawn() const { return spared_ > spared_bytes_max(); }
 
  private:
+  [[nodiscard]] squeeze next_squeeze(coro::time_point now, std::uint64_t limit_bytes);
   [[nodiscard]] std::uint64_t capacity_beyond(std::uint64_t bytes) const;
   [[nodiscard]] std::uint64_t spared_bytes_max() const;
 
@@ -88,10 +107,13 @@ class memory_budget {
   heap_gauge* const heap_;
   std::atomic<std::uint64_t> own_limit_ = 0;
   std::atomic<std::uint64_t> least_limit_ = 0;
+  std::atomic<std::uint64_t> volume_capacity_ = UINT64_MAX;
   std::atomic<std::uint64_t> live_ = 0;
   std::atomic<std::uint64_t> history_ = 0;
   std::atomic<std::uint64_t> stores_ = 0;
+  std::atomic<std::uint64_t> shrunk_ = 0;
   std::atomic<std::uint64_t> heap_room_ = UINT64_MAX;
+  std::atomic<squeeze> squeeze_ = squeeze::none;
   std::atomic<bool> is_exhausted_ = false;
   std::atomic<bool> has_short_peer_ = false;
   std::atomic<bool> has_exhausted_peer_ = false;
@@ -101,9 +123,10 @@ class memory_budget {
   std::string smallest_member_;        ///< under the mutex
   std::string short_peer_;             ///< likewise
   coro::time_point peer_exhausted_at_; ///< likewise
-  std::mutex measuring_;        ///< only tried: one of the groups' loops measures, and the others never wait for it
-  coro::time_point measure_at_; ///< under measuring_
-  coro::time_point exhausted_at_ = coro::time_point::max(); ///< likewise
+  std::mutex measuring_;               ///< only tried: one loop measures, and the others never wait for it
+  coro::time_point measure_at_;        ///< under measuring_
+  coro::time_point exhausted_at_ = coro::time_point::max();    ///< likewise
+  coro::time_point squeezes_all_at_ = coro::time_point::max(); ///< likewise
 };
 
 } // namespace quorumd::node

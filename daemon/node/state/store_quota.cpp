@@ -4,6 +4,7 @@
 #include "daemon/kv/copy_limits.hpp"
 
 #include <utility>
+#include <variant>
 
 namespace quorumd::node {
 
@@ -32,6 +33,20 @@ std::string copy_objection(const kv::store& s, const write_request& r, std::uint
   if (r.level != kv::link_level) return {};
   const auto c = kv::decode_command(r.command.payload());
   return c ? kv::copy_limits(s, free_bytes, pending_bytes).objection_to(c->what) : "";
+}
+
+bool adds_account(const kv::command& c) {
+  const auto* const a = std::get_if<kv::auth_command>(&c);
+  return a != nullptr &&
+         (std::holds_alternative<kv::add_user>(a->what) || std::holds_alternative<kv::add_role>(a->what) ||
+          std::holds_alternative<kv::grant_role>(a->what) || std::holds_alternative<kv::grant_permission>(a->what));
+}
+
+bool adds_to_many_accounts(const kv::store& s, const write_request& r) {
+  constexpr std::uint64_t few_bytes = std::uint64_t{1} << 20;
+  if (s.accounts().bytes() < few_bytes) return false;
+  const auto c = kv::decode_command(r.command.payload());
+  return c && adds_account(c->what);
 }
 
 bool must_wait_for_quota(const kv::store& s, std::uint64_t growth_bytes) {

@@ -18,6 +18,11 @@ namespace quorumd::node {
 /// Why a link's write is refused; empty for all other writes. See kv::copy_limits.
 [[nodiscard]] std::string copy_objection(const kv::store& s, const write_request& r, std::uint64_t free_bytes,
                                          std::uint64_t pending_bytes);
+/// Whether the command adds a user, a role, a grant or a permission.
+[[nodiscard]] bool adds_account(const kv::command& c);
+/// Whether the write does so although the store has more than 1 MiB of them. Below that, full memory refuses none,
+/// because an operator may need a user to delete keys.
+[[nodiscard]] bool adds_to_many_accounts(const kv::store& s, const write_request& r);
 /// Whether a put must wait: for a compaction, or for the effect of the writes in flight, which may add so much.
 [[nodiscard]] bool must_wait_for_quota(const kv::store& s, std::uint64_t growth_bytes);
 

@@ -1,5 +1,7 @@
 #include "daemon/node/keyspace/tenants/tenant_allowance.hpp"
 
+#include "daemon/node/state/store_quota.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <variant>
@@ -9,13 +11,6 @@ namespace {
 
 constexpr auto in_flight_least = std::chrono::seconds(5);
 constexpr const char* or_raise_quota = ", or have the quota raised with 'quorumd keyspace update NAME --quota SIZE'";
-
-bool adds_account(const kv::command& c) {
-  const auto* const a = std::get_if<kv::auth_command>(&c);
-  return a != nullptr &&
-         (std::holds_alternative<kv::add_user>(a->what) || std::holds_alternative<kv::add_role>(a->what) ||
-          std::holds_alternative<kv::grant_role>(a->what) || std::holds_alternative<kv::grant_permission>(a->what));
-}
 
 } // namespace
 

@@ -199,10 +199,12 @@ void write_path::refuse_growth() {
   const std::string full =
       context_.outside.wal.accepting_puts() ? stores_.memory().objection() : context_.outside.wal.space().message;
   const std::uint64_t free_bytes = stores_.memory().free_bytes();
+  const bool lacks_memory = stores_.memory().is_full();
   std::uint64_t pending_bytes = proposed_bytes_.all;
   std::erase_if(batch_, [&](const write_request& r) {
     const applier* const state = stores_.find(r.keyspace);
-    if (!r.grows || state == nullptr) return false;
+    if (state == nullptr) return false;
+    if (!r.grows && !(lacks_memory && adds_to_many_accounts(state->store(), r))) return false;
     std::string why = full.empty() ? quota_objection(state->store(), payload_bytes(r), r.keyspace) : full;
     if (why.empty()) why = copy_objection(state->store(), r, free_bytes, pending_bytes);
     pending_bytes += why.empty() ? payload_bytes(r) : 0;
