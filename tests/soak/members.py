@@ -68,7 +68,7 @@ class Members(Cluster):
                          "tls.members=required"]
         scheme = "https" if self.plan.tls else "http"
         if ports := [f"{k.name}={scheme}://{self.address(i, k.name)}" for k in self.plan.keyspaces[1:]]:
-            settings.append("keyspaces.ports=" + ",".join(ports))
+            settings += ["keyspaces.ports=" + ",".join(ports), f"keyspaces.groups={self.plan.groups}"]
         return settings
 
     def options(self) -> tuple[str, ...]:

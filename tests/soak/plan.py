@@ -39,11 +39,12 @@ class Plan:
     workloads: tuple[str, ...]
     faults: tuple[str, ...]
     seconds: float  # the load's duration
+    groups: int = 1
 
     def __str__(self) -> str:
         features = ["TLS"] * self.tls + ["users"] * self.users
         if len(self.keyspaces) > 1:
-            features.append(f"{len(self.keyspaces)} keyspaces")
+            features.append(f"{len(self.keyspaces)} keyspaces" + f" in {self.groups} groups" * (self.groups > 1))
         return ", ".join([f"{self.members} x {self.memory // MIB} MiB on {self.volume // MIB} MiB of {self.file_system}",
                           *features, f"{self.seconds:.0f} s of {' '.join(self.workloads) or 'little load'}",
                           f"faults: {' '.join(self.faults) or 'none'}"])
@@ -75,8 +76,9 @@ def draw_plan(seed: int, workloads: dict[str, float], bystanders: dict[str, floa
         file_system = "tmpfs"
     chosen = draws.choices(list(workloads), list(workloads.values()), k=draws.choice((0, 1, 1, 1, 2, 2, 3)))
     chosen += [name for name, chance in bystanders.items() if draws.maybe(chance)]
-    return Plan(seed=seed, members=draws.choice((1, 1, 3, 3, 3, 3, 3, 3, 3, 5)), memory=memory, volume=volume,
+    plan = Plan(seed=seed, members=draws.choice((1, 1, 3, 3, 3, 3, 3, 3, 3, 5)), memory=memory, volume=volume,
                 file_system=file_system, tls=draws.maybe(0.2), users=draws.maybe(0.2),
                 keyspaces=draw_keyspaces(draws, memory, volume), workloads=tuple(chosen),
                 faults=tuple(name for name, chance in faults.items() if draws.maybe(chance)),
                 seconds=draws.between(6, 24))
+    return dataclasses.replace(plan, groups=draws.choice((1, 2, 4, 8))) if len(plan.keyspaces) > 1 else plan

@@ -22,7 +22,7 @@ from monitor import Monitor
 from plan import Plan
 from refusals import Kind
 from situation import Abandoned, Situation
-from workloads import accounts, bursts, commands, keys, leases, ledger, locks, maintenance, watches
+from workloads import accounts, bursts, commands, crowd, keys, leases, ledger, locks, maintenance, watches
 
 Workload = Callable[[Client], None]
 
@@ -32,11 +32,11 @@ WORKLOADS: dict[str, tuple[Workload, str]] = {
     "overfill": (keys.overfill, "app"), "bursts": (bursts.bursts, "app"), "leases": (leases.leases, "app"),
     "hold": (leases.hold, "app"), "watches": (watches.watches, "app"), "locks": (locks.locks, "app"),
     "accounts": (accounts.accounts, "root"), "session": (accounts.session, "app"),
-    "maintenance": (maintenance.maintenance, "root"), "commands": (commands.commands, "app")}
+    "maintenance": (maintenance.maintenance, "root"), "commands": (commands.commands, "app"), "crowd": (crowd.crowd, "app")}
 WEIGHTS = {"rewrite": 4, "queue": 2.5, "flood": 3, "overfill": 1, "bursts": 7, "leases": 1, "watches": 1.5, "locks": 1,
            "accounts": 1, "session": 0.5, "maintenance": 1.5}
 # These cost little, so they run beside the others with this chance.
-BYSTANDERS = {"hold": 0.6, "commands": 0.2}
+BYSTANDERS = {"hold": 0.6, "commands": 0.2, "crowd": 0.15}
 
 
 class Round:

@@ -1,0 +1,21 @@
+"""Many connections that idle."""
+
+import contextlib
+
+import limits
+from client import Client
+from refusals import Refused
+
+
+def crowd(client: Client) -> None:
+    """The member may refuse or close them. The other clients must go on, and its memory must hold."""
+    at, count = client.member(), client.draws.size(limits.connections(client.situation.plan.memory), 16)
+    client.situation.note(f"opens {count} connections to n{at + 1}")
+    with contextlib.ExitStack() as connections:
+        with contextlib.suppress(Refused):
+            for _ in range(count):
+                if not client.situation.loading():
+                    break
+                connections.enter_context(contextlib.closing(client.new_connection(at)))
+                client.situation.tally["idle connections"] += 1
+        client.situation.sleep(client.draws.between(0.5, 6))
