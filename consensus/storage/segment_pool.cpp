@@ -172,7 +172,9 @@ segment_pool::work segment_pool::choose() const {
 /// Beyond its budget, the log gets a segment only to free others, or if waiting would not help.
 bool segment_pool::may_prepare() const {
   if (budget_.fits_segment()) return true;
-  return wanted_ && (!log_waits_ || rolls_granted_ != 0 || !budget_.claimed().frees_log);
+  const space_claim& c = budget_.claimed();
+  const bool waiting_helps = c.frees_log || (c.awaits_space && budget_.snapshots_fit_beside(options_.segment_bytes));
+  return wanted_ && (!log_waits_ || rolls_granted_ != 0 || !waiting_helps);
 }
 
 bool segment_pool::has_surplus_segment() const {

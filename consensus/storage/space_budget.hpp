@@ -24,7 +24,7 @@ class space_budget {
       : segment_bytes_(static_cast<std::int64_t>(o.segment_bytes))
       , reserve_bytes_(static_cast<std::int64_t>(o.reserve_bytes)) {}
 
-  /// Replaces the group's claim. Returns whether a snapshot began or ended, or `frees_log` changed.
+  /// Replaces the group's claim. Returns whether a snapshot began or ended, or another flag changed.
   bool claim(group_id group, const space_claim& c);
   /// The sum of all claims. A flag is set if any group has set it.
   [[nodiscard]] const space_claim& claimed() const { return all_; }

@@ -168,6 +168,8 @@ struct space_claim {
   bool is_writing = false;          ///< that snapshot is in progress
   /// The group will soon truncate its log, even if no further write becomes durable. So the log may wait for that.
   bool frees_log = false;
+  /// It will do so once the snapshot fits, after a failure. So the log must not take space that has come back.
+  bool awaits_space = false;
 };
 
 /// How far the log is from the space of the next snapshots.

@@ -38,6 +38,15 @@ class Limited(Cluster):
         status = pathlib.Path(f"/proc/{self.processes[-1].pid}/status").read_text("utf-8")
         return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) >> 10
 
+    def gather(self, crowd):
+        """Opens watches on as many connections as the member admits, but stays below limits.clients_max."""
+        for _ in range(2000):
+            watcher = crowd.enter_context(contextlib.closing(http.client.HTTPConnection(self.client(0), timeout=60)))
+            watcher.request("POST", "/v3/watch", json.dumps({"create_request": {"key": b64("w")}}))
+            answer = crowd.enter_context(watcher.getresponse())
+            if answer.status != 200 or b"created" not in answer.readline():
+                return
+
     def post(self, path, body):
         """Returns the error, or None."""
         try:
@@ -79,24 +88,48 @@ class MemoryLimit(unittest.TestCase):
             self.assertIn(b"header", idle.getresponse().read())
         self.assertLess(c.peak_mib(), before + 32)
 
-    def test_a_crowd_at_a_full_member_stops_no_put(self):
-        c = self.cluster(1)
-        c.admin("import", "-", stdin="".join(f"k{n}\t{'v' * 1000}\n" for n in range(33_000)))
+    def test_a_crowd_stops_no_put_whether_it_comes_before_the_keys_or_after(self):
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
-        with contextlib.ExitStack() as crowd:
-            for _ in range(2000):  # below limits.clients_max
-                watcher = crowd.enter_context(contextlib.closing(http.client.HTTPConnection(c.client(0), timeout=60)))
-                watcher.request("POST", "/v3/watch", json.dumps({"create_request": {"key": b64("w")}}))
-                answer = crowd.enter_context(watcher.getresponse())
-                if answer.status != 200 or b"created" not in answer.readline():
-                    break
-            self.assertIn("as many as fit into memory", c.log(0))
-            c.admin("put", "beside", "1")
-            self.assertNotIn("nearly reached its memory limit", c.log(0))
-        self.assertLess(c.peak_mib(), LIMIT_MIB)
-        eventually(lambda: c.cli(0, "put", "again", "1"))
+        for comes_first, said in ((True, "the keys need its memory"), (False, "as many as fit into memory")):
+            with self.subTest(comes_first=comes_first), contextlib.ExitStack() as crowd:
+                c = crowd.enter_context(contextlib.closing(Limited("memory", 1, STEADY)))
+                if comes_first:
+                    c.gather(crowd)
+                c.admin("import", "-", stdin="".join(f"k{n}\t{'v' * 1000}\n" for n in range(33_000)))
+                if not comes_first:
+                    c.gather(crowd)
+                c.admin("put", "beside", "1")
+                eventually(lambda c=c, said=said: said in c.log(0))
+                self.assertLess(c.peak_mib(), LIMIT_MIB)
+
+    def test_groups_that_were_full_one_after_the_other(self):
+        c = self.cluster(3, "keyspaces.groups=4")
+        c.admin("leader", "transfer", "n1")
+        names = {json.loads(c.admin("-w", "json", "keyspace", "create", name).stdout)["group"]: name for name in "abcdefgh"}
+        self.assertEqual(len(names), 4)
+        for is_away in (False, True):
+            if is_away:
+                c.stop(2)
+            for name in names.values():
+                c.admin("--keyspace", name, "import", "-", stdin="".join(f"k{n}\t{'v' * 100_000}\n" for n in range(360)))
+                c.admin("--keyspace", name, "del", "k", "--prefix")
+            if not is_away:
+                c.stop(2)
+            c.start(2)
+            for name in names.values():
+                eventually(lambda name=name: run([QUORUMD, "--socket", c.file("n3.sock"), "--keyspace", name, "put", "a", "b"]))
+            self.assertLess(c.peak_mib(), LIMIT_MIB)
+
+    def test_permissions_count_towards_the_capacity(self):
+        c = self.cluster(1)
+        c.admin("import", "-", stdin="".join(f"k{n}\t{'v' * 1_000_000}\n" for n in range(40)))
+        c.admin("role", "add", "r")
+        grants = ({"name": "r", "perm": {"key": b64(f"{n:01000}"), "range_end": b64(f"{n + 1:01000}")}} for n in range(4000))
+        self.assertIn("space exceeded", str(next(filter(None, (c.post("auth/role/grant", grant) for grant in grants)), None)))
+        c.admin("role", "delete", "r")
+        eventually(lambda: c.admin("put", "again", "1"))
 
     def test_the_histories_of_many_tenants(self):
         c = self.cluster(1)

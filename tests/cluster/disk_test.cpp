@@ -177,29 +177,30 @@ TEST_CASE("a cluster with full disks is emptied by deletes and a compaction alon
   REQUIRE(eventually(all_have_room, seconds(20)));
 }
 
-TEST_CASE("a member with default sizes rewrites its keys on a volume of 64 MiB") {
+TEST_CASE("a member with default sizes takes all puts on a volume of 64 MiB") {
   const memory_disks disks(disks_root("tiny"), 64);
   if (!disks.mounted()) return;
   cluster c("disk_tiny", {.nodes = 1, .set = {}, .data_root = disks_root("tiny")});
   c.start_all();
   c.wait_all_healthy();
   const std::string value(100'000, 'v');
-  for (int i = 0; i < 1500; ++i)
-    REQUIRE(put_once(c.client_place(0), std::to_string(i % 100), value, seconds(10)).code == request_errc::none);
-}
-
-// Each deletion counts as a mass deletion, whose history the grace would keep for an hour.
-TEST_CASE("the deletion grace does not fill a volume of 64 MiB") {
-  const memory_disks disks(disks_root("grace"), 64);
-  if (!disks.mounted()) return;
-  cluster c("disk_grace", {.nodes = 1, .set = {}, .data_root = disks_root("grace")});
-  c.start_all();
-  c.wait_all_healthy();
-  const std::string value(100'000, 'v');
-  for (int round = 0; round < 8; ++round) {
-    for (int i = 0; i < 100; ++i)
+  const auto put_keys = [&](int keys) {
+    for (int i = 0; i < keys; ++i)
       REQUIRE(put_once(c.client_place(0), "job/" + std::to_string(i), value, seconds(10)).code == request_errc::none);
-    done(c.at(0, {"del", "job/", "--prefix"}));
+  };
+  SUBCASE("while it rewrites keys that leave little space for history") {
+    for (int round = 0; round < 8; ++round) put_keys(200);
+  }
+  SUBCASE("while the deletion grace would keep each round for an hour") {
+    for (int round = 0; round < 8; ++round) {
+      put_keys(100);
+      done(c.at(0, {"del", "job/", "--prefix"}));
+    }
+  }
+  SUBCASE("after a backup, whose snapshot stays open for its client") {
+    put_keys(200);
+    done(c.at(0, {"snapshot", "save", "-"}));
+    for (int round = 0; round < 4; ++round) put_keys(200);
   }
 }
 

@@ -444,6 +444,13 @@ TEST_CASE("the log waits for a snapshot that will free it, instead of taking its
     log->pump();
     CHECK((*log)->stats().times_full == 0);
   }
+  SUBCASE("the snapshot has failed for space that is back, so the log waits until that is gone again") {
+    (*log)->claim_space(g1, {.snapshot_bytes = snapshot_bytes, .awaits_space = true});
+    second(*log);
+    CHECK(log->done.persisted[g1] == raft::write_number(n - 1));
+    (*log)->claim_space(g1, {.snapshot_bytes = 10 * snapshot_bytes, .awaits_space = true});
+    second(*log);
+  }
   SUBCASE("the snapshot fails, and votes must not wait for ever") {
     (*log)->claim_space(g1, {.snapshot_bytes = snapshot_bytes});
     log->pump();

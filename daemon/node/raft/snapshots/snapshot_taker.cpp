@@ -12,6 +12,7 @@ namespace {
 constexpr auto stuck_limit = std::chrono::seconds(1);
 constexpr auto freeing_time = std::chrono::milliseconds(50); // from a snapshot until the log has freed its segments
 constexpr auto quick_retry = std::chrono::milliseconds(250);
+constexpr auto followers_time = std::chrono::milliseconds(500); // to fetch the entries before a snapshot
 } // namespace
 
 /// A snapshot begins again so that a large keyspace that was deleted leaves the memory, but only once. After that, the
@@ -55,6 +56,8 @@ bool snapshot_taker::is_due_by_space() const {
 void snapshot_taker::claim_space() {
   storage::space_claim c = holders_.receiving().value_or(storage::space_claim{.frees_log = frees_log()});
   c.snapshot_bytes += is_writing_ || !c.is_writing ? std::max(expected_bytes(), written_bytes_) : 0;
+  c.awaits_space = !c.is_writing && !c.frees_log && found_no_room_ != 0 && !taking_ &&
+                   context_.admitted.corrupt().empty() && schedule_.would_free_segment();
   c.written_bytes += written_bytes_;
   c.interval_bytes = schedule_.long_interval_bytes();
   c.is_writing |= is_writing_;
@@ -68,8 +71,18 @@ void snapshot_taker::adopt_recovered() {
   newest_ = {.index = at, .term = context_.core.term_at(at), .members = context_.core.members_at(at)};
 }
 
+void snapshot_taker::lower_peak() {
+  const replay_peak::remedy needed = peak_.check(context_.machine.queues().stored_bytes());
+  if (needed == replay_peak::remedy::snapshot) take_now();
+  if (needed != replay_peak::remedy::drop_trailing || taking_ || context_.loop.now() < taken_at_ + followers_time)
+    return;
+  drop_through(newest_.index);
+  if (shortened_to_ > newest_.index) peak_.trailing_dropped();
+}
+
 void snapshot_taker::applied() {
   follow_deletions();
+  peak_.follow(context_.machine.queues().stored_bytes());
   // On a small volume, the state could outgrow its claim before the next maintain().
   if (std::cmp_less(context_.outside.wal.budget().headroom_bytes / 2, expected_bytes())) claim_space();
   if (taking_ || too_early() || !context_.admitted.corrupt().empty()) return;
@@ -85,6 +98,7 @@ void snapshot_taker::maintain() {
   if (const log_index now = context_.machine.queues().reached(); std::exchange(applied_, now) != now)
     applied_at_ = context_.loop.now();
   claim_space();
+  lower_peak();
   const bool full = !context_.outside.wal.accepting_puts();
   const bool stuck = context_.outside.wal.waits_for_room();
   if (!stuck || !waits_for_log_)
@@ -106,6 +120,11 @@ void snapshot_taker::maintain() {
   // Entries count as logged once they are durable, which may be after the last one was applied.
   const bool is_due = full || schedule_.is_due_by_bytes() || schedule_.is_due_by_entries();
   if (is_due_by_space() || (is_due && context_.loop.now() >= rests_until_)) due_.set();
+}
+
+log_index snapshot_taker::needs_space_below() const {
+  const storage::log_budget b = context_.outside.wal.budget();
+  return b.is_exhausted || b.headroom_bytes <= 0 ? schedule_.last() : log_index();
 }
 
 bool snapshot_taker::is_urgent() const {
@@ -148,7 +167,7 @@ void snapshot_taker::take_now() {
 }
 
 void snapshot_taker::drop_through(log_index index) {
-  unwanted_ = index;
+  unwanted_ = std::max(unwanted_, index);
   if (taking_ || !context_.admitted.corrupt().empty() || context_.outside.wal.waits_for_room()) return;
   if (newest_.index < index)
     take_now();
@@ -166,6 +185,7 @@ void snapshot_taker::abandon() {
 void snapshot_taker::forget(log_index installed) {
   abandon();
   schedule_.restart_at(installed);
+  peak_.clear();
   newest_ = {};
   if (waits_for_log_) persisted_.set();
 }
@@ -180,6 +200,7 @@ void snapshot_taker::give_up(std::string why) {
 
 coro::task<void> snapshot_taker::run() {
   schedule_.restart_at(schedule_.last()); // the tenants exist by now
+  peak_.follow(context_.machine.queues().stored_bytes());
   claim_space();
   for (;;) {
     co_await due_.wait();
@@ -198,6 +219,7 @@ coro::task<void> snapshot_taker::run() {
     written_bytes_ = taken->bytes;
     excess_bytes_ = taken->bytes - std::min(taken->bytes, stored_bytes_);
     schedule_.restart_at(mark_.index);
+    peak_.snapshot_taken();
     newest_ = mark_;
     found_no_room_ = 0;
     restarted_ = false;
@@ -235,6 +257,7 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   mark_ = {.index = at, .term = context_.core.term_at(at), .members = context_.core.members_at(at)};
   blocks_.emplace(context_.machine.queues(), ready_);
   stored_bytes_ = context_.machine.queues().stored_bytes();
+  peak_.snapshot_began(stored_bytes_);
   is_writing_ = true;
   claim_space();
 

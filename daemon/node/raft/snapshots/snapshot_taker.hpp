@@ -3,6 +3,7 @@
 #include "coro/event.hpp"
 #include "coro/task.hpp"
 #include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/snapshots/replay_peak.hpp"
 #include "daemon/node/raft/snapshots/snapshot_schedule.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
@@ -44,13 +45,15 @@ class snapshot_taker final : public snapshot_producer {
       , due_(context.loop)
       , persisted_(context.loop)
       , ready_(context.loop)
-      , schedule_(context) {}
+      , schedule_(context)
+      , peak_(context.machine.queues().memory()) {}
 
   /// Endless: takes a snapshot whenever one is due. Cancelled to end.
   [[nodiscard]] coro::task<void> run();
 
   /// Whether disk space or memory is scarce, or the snapshot in progress is overdue.
   [[nodiscard]] bool is_urgent() const override;
+  [[nodiscard]] log_index needs_space_below() const override;
   std::string take_backup() override {
     take_now();
     return last_failure_;
@@ -84,6 +87,7 @@ class snapshot_taker final : public snapshot_producer {
   [[nodiscard]] coro::task<storage::result<storage::snapshot_file>> take();
   [[nodiscard]] coro::task<storage::result<void>> write_blocks(storage::snapshot_writer& writer);
   void follow_deletions();
+  void lower_peak();
   void count_deleted(std::uint64_t bytes);
   [[nodiscard]] std::uint64_t expected_bytes() const;
   [[nodiscard]] bool frees_log() const;
@@ -114,6 +118,7 @@ class snapshot_taker final : public snapshot_producer {
   bool kept_for_transfers_ = false; ///< the log may be shortened when the transfers end
   log_index unwanted_;              ///< the entries up to here do not trail a snapshot
   snapshot_schedule schedule_;
+  replay_peak peak_;
   coro::time_point not_before_;     ///< after a failure
   coro::time_point taken_at_;       ///< the last snapshot
   coro::time_point rests_until_;    ///< after a snapshot on a full volume: only a lack of headroom causes another

@@ -102,6 +102,7 @@ coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, f
   copy& c = copies_[handle];
   if (opened->file) c.file = leftovers_.shared(std::move(opened->file));
   if (opened->converted) c.converted = leftovers_.shared(std::move(opened->converted));
+  c.index = opened->index;
   c.asked = context_.loop.now();
   snapshot_answer a;
   a.reply = {.handle = handle, .index = opened->index, .total = c.file ? c.file->bytes() : 0, .bytes = {}, .note = {}};
@@ -168,7 +169,11 @@ void snapshot_copies::answer(std::uint64_t ticket, const snapshot_answer& a) {
 void snapshot_copies::maintain() {
   const coro::time_point now = context_.loop.now();
   checks_.drop_before(now - idle_max);
-  std::erase_if(copies_, [&](const auto& c) { return !c.second.busy && now - c.second.asked > idle_max; });
+  const log_index needed = copies_.empty() ? log_index() : producer_.needs_space_below();
+  std::erase_if(copies_, [&](const auto& each) {
+    const copy& c = each.second;
+    return !c.busy && (now - c.asked > idle_max || c.index < needed);
+  });
 }
 
 void snapshot_copies::end() {

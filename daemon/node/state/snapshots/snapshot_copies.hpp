@@ -23,11 +23,12 @@ namespace quorumd::node {
 
 /// The answer to a request for a piece of a backup that has ended.
 inline constexpr const char* snapshot_not_open =
-    "the snapshot is not open any more: nothing of it was asked for in 30 s, or the node was started anew. Begin again";
+    "the snapshot is not open any more: nothing of it was asked for in 30 s, a newer one needed its disk space, or "
+    "the node was started anew. Begin again";
 
 /// Lets clients copy the newest snapshot piece by piece, as it is on the disk. A snapshot that a client copies stays
-/// readable when a newer one replaces it, until the client has asked for no piece for a while. Belongs to the group's
-/// loop.
+/// readable when a newer one replaces it, until the client has asked for no piece for a while, or the next snapshot
+/// needs its space. Belongs to the group's loop.
 class snapshot_copies {
  public:
   using receiver = snapshot_receiver;
@@ -60,6 +61,7 @@ class snapshot_copies {
   struct copy {
     std::shared_ptr<storage::snapshot_reader> file; ///< a copy has one of these two
     std::shared_ptr<etcd_files::etcd_export> converted;
+    log_index index;
     coro::time_point asked; ///< for a piece
     bool busy = false;
     bool ended = false; ///< its end was read, so another copy may replace it

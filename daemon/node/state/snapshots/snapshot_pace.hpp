@@ -17,6 +17,8 @@ class snapshot_producer {
   virtual ~snapshot_producer() = default;
   /// Whether snapshots must be written without pauses.
   [[nodiscard]] virtual bool is_urgent() const = 0;
+  /// Replaced snapshots before this index must be closed, because the next one needs their disk space; 0: none.
+  [[nodiscard]] virtual log_index needs_space_below() const { return {}; }
   /// Begins a snapshot for a client, unless one is in flight. Returns why the last one failed, if it did.
   [[nodiscard]] virtual std::string take_backup() = 0;
 };

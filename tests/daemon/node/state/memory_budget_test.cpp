@@ -1,6 +1,7 @@
 #include "daemon/node/state/memory_budget.hpp"
 
 #include "consensus/types/capacity.hpp"
+#include "daemon/node/raft/snapshots/replay_peak.hpp"
 #include "tests/daemon/node/fake_heap.hpp"
 
 #include <doctest/doctest.h>
@@ -43,6 +44,51 @@ TEST_CASE("memory budget: history makes puts wait, and only keys refuse them") {
   r.budget.resized(10 * r.mib, 40 * r.mib);
   CHECK_FALSE(r.budget.must_wait(0));
   CHECK(r.budget.objection().find("40 MiB that n1 can hold") != std::string::npos);
+}
+
+TEST_CASE("memory budget: history also yields to the volume") {
+  budget_rig r;
+  r.budget.set_volume_capacity(20 * r.mib);
+  r.budget.resized(0, 10 * r.mib);
+  r.budget.history_resized(0, 4 * r.mib);
+  CHECK(r.budget.history_bytes_max() == 6 * r.mib);
+  r.budget.resized(10 * r.mib, 30 * r.mib);
+  CHECK(r.budget.history_bytes_max() == r.mib);
+  CHECK_FALSE(r.budget.is_full());
+}
+
+TEST_CASE("memory budget: connections yield in steps, and a short burst closes none") {
+  using enum memory_budget::squeeze;
+  budget_rig r;
+  const auto squeeze_at = [&](std::uint64_t room_mib, coro::duration after = memory_budget::measure_every) {
+    r.measure_after(after, heap_bytes_max_of(r.limit) - room_mib * r.mib);
+    return r.budget.connection_squeeze();
+  };
+  CHECK(squeeze_at(12) == none);
+  CHECK(squeeze_at(10) == guests);
+  CHECK(squeeze_at(6) == newcomers);
+  CHECK(squeeze_at(0) == newcomers);
+  CHECK(squeeze_at(2, memory_budget::squeezes_all_after) == all);
+  CHECK(squeeze_at(12) == none);
+}
+
+TEST_CASE("memory budget: a group forgets its peak only once the peaks of all groups exceed the memory") {
+  using enum replay_peak::remedy;
+  budget_rig r;
+  replay_peak emptied(r.budget);
+  replay_peak growing(r.budget);
+  emptied.follow(36 * r.mib);
+  CHECK(emptied.check(0) == none);
+  r.budget.resized(0, 36 * r.mib);
+  growing.follow(36 * r.mib);
+  CHECK(growing.check(35 * r.mib) == none);
+  CHECK(emptied.check(0) == snapshot);
+  emptied.snapshot_began(0);
+  CHECK(emptied.check(0) == snapshot); // it may fail
+  emptied.snapshot_taken();
+  CHECK(emptied.check(0) == drop_trailing);
+  emptied.trailing_dropped();
+  CHECK(emptied.check(0) == none);
 }
 
 TEST_CASE("memory budget: a full heap first takes history, then delays puts, and then refuses them while it lasts") {
