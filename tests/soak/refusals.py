@@ -33,6 +33,8 @@ LOST_ROUTES = "its file 'routes' is damaged"
 # etcd's clients tell its errors apart by their texts.
 ETCD_ERRORS = (
     ("UNKNOWN", "too many requests", Kind.OVERLOADED),
+    # Other clients have written more than history.pinned_bytes_max before a large answer was read.
+    ("UNKNOWN", "its answer could not be read: etcdserver: mvcc: required revision has been compacted", Kind.OVERLOADED),
     ("UNKNOWN", "Stream removed", Kind.UNAVAILABLE),
     ("UNKNOWN", "election: no leader", Kind.ABSENT),
     ("RESOURCE_EXHAUSTED", "too many requests", Kind.OVERLOADED),
