@@ -8,7 +8,7 @@
 #include "daemon/api/http/http_connection.hpp"
 #include "daemon/api/http/http_router.hpp"
 #include "daemon/api/native/native_session.hpp"
-#include "daemon/node/state/memory_budget.hpp"
+#include "daemon/node/state/heap_pressure.hpp"
 #include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
 #include "wire/tls/named_server.hpp"
@@ -46,7 +46,7 @@ constexpr auto refusal_read_within = std::chrono::seconds(1);
 /// Places that only the admin socket may take, because guests on this machine can take the others.
 constexpr std::size_t admins_more = 4;
 
-using squeeze = node::memory_budget::squeeze;
+using squeeze = node::heap_pressure::squeeze;
 
 /// The number of places, if that step of the squeeze lowers it.
 std::size_t places_from(squeeze step, const client_port::options& o) {

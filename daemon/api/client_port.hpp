@@ -23,7 +23,7 @@
 #include <vector>
 
 namespace quorumd::node {
-class memory_budget;
+class heap_pressure;
 }
 
 namespace quorumd::api {
@@ -50,7 +50,7 @@ class client_port {
     std::size_t queues_bytes_max = std::size_t{256} * 1024 * 1024;  ///< for requests and replies of all clients
     std::size_t watches_bytes_max = std::size_t{256} * 1024 * 1024; ///< for watches and waiting calls of all clients
     std::shared_ptr<const node::route_table> routes = std::make_shared<node::route_table>();
-    node::memory_budget* memory = nullptr; ///< the process's memory; null: only `clients_max` limits connections
+    node::heap_pressure* memory = nullptr; ///< the process's memory; null: only `clients_max` limits connections
   };
   /// At most so many connections to listen.metrics.
   static constexpr std::size_t watched_max = 64;

@@ -16,7 +16,6 @@ node::node(node_options o, environment s)
     , outside_(s) {
   options_.group.memory = std::make_shared<memory_budget>(options_.self.name, outside_.heap);
   set_memory_limit(options_.memory_bytes);
-  options_.group.memory->set_volume_capacity(options_.volume_capacity_bytes);
 }
 
 node::~node() = default;

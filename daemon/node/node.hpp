@@ -32,11 +32,10 @@ struct node_options {
   std::optional<introduction> joined;
   wire::transport_options transport;
   storage::wal_options wal;
-  std::optional<charter_options> hotstuff;          ///< nothing: the cluster uses Raft
-  group_options group;                              ///< the node sets self, seed and members
-  std::uint64_t volume_capacity_bytes = UINT64_MAX; ///< see memory_budget::set_volume_capacity()
-  std::uint64_t memory_bytes = 0;                   ///< the limit of the process; 0: none
-  std::size_t recovery_threads = 1;                 ///< see recovery_options
+  std::optional<charter_options> hotstuff; ///< nothing: the cluster uses Raft
+  group_options group;                     ///< the node sets self, seed and members
+  std::uint64_t memory_bytes = 0;          ///< the limit of the process; 0: none
+  std::size_t recovery_threads = 1;        ///< see recovery_options
   /// Features (wire/handshake.hpp) that the node hides from others, like an earlier version. For tests of upgrades.
   std::uint64_t hidden_features = 0;
   /// The node ends if it has no history yet, and another member knows an earlier data directory of it.
@@ -60,8 +59,10 @@ class node {
   /// log durable, and ends the streams. Nobody may submit any more. On the network loop.
   [[nodiscard]] coro::task<void> stop(coro::duration grace);
   /// Replaces node_options::memory_bytes. From any thread.
-  void set_memory_limit(std::uint64_t bytes) { options_.group.memory->set_own_limit(bytes); }
+  void set_memory_limit(std::uint64_t bytes) { options_.group.memory->heap().set_limit(bytes); }
   [[nodiscard]] memory_budget& memory() const { return *options_.group.memory; }
+  /// For threads that may outlive the node.
+  [[nodiscard]] std::shared_ptr<heap_pressure> shared_heap() const { return {options_.group.memory, &memory().heap()}; }
 
   // --- from any loop ---
   /// The first group, which is the way to `default`.

@@ -182,6 +182,7 @@ class server final : private node::process_reports {
     auto opened = node::node::open(std::move(options), seams, aid.progress(), &aid);
     if (!opened) return opened.error();
     node_ = std::move(*opened);
+    passwords_.borrow_from(node_->shared_heap());
     routes_file_.load();
     return {};
   }
@@ -226,7 +227,7 @@ class server final : private node::process_reports {
     if (settings_.auth.open_members_and_renewals == config::auto_switch::automatic)
       port.session.open_if_lenient = &node_->the_group().auth();
     port.routes = routes_;
-    port.memory = &node_->memory();
+    port.memory = &node_->memory().heap();
     port.session.jwt = &jwt_.keys();
     port.clients_max = open_files_.clients;
     clients_ = std::make_unique<api::client_port>(home(), loops, node_->the_group(), std::move(port), observer_);
@@ -404,6 +405,7 @@ class server final : private node::process_reports {
     announced_ = true;
     for (;;) {
       node_->set_memory_limit(memory_.look());
+      node_->memory().set_volume_capacity(volume_capacity_of(settings_));
       if (const int signal = wait_for_signal(std::min(reloader_.idle_for(), memory_limit::look_every))) return signal;
     }
   }

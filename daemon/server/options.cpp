@@ -122,12 +122,9 @@ node::node_options node_options_of(const config::settings& s) {
       .length_s =
           static_cast<kv::unix_seconds>(std::chrono::ceil<std::chrono::seconds>(s.history.deletion_grace).count()),
       .stores_bytes_max = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE) / 2)};
-  // Each snapshot has the history too, and a volume must hold two of them and the log.
-  if (const std::uint64_t volume_bytes = config::volume_bytes_of(s.node.data_dir); volume_bytes != 0) {
-    constexpr std::uint64_t log_segments_least = 7;
-    o.volume_capacity_bytes = (volume_bytes - std::min(volume_bytes, log_segments_least * s.storage.segment_bytes)) / 2;
+  // Each snapshot has the spared history too, and a volume must hold two of them and the log.
+  if (const std::uint64_t volume_bytes = config::volume_bytes_of(s.node.data_dir); volume_bytes != 0)
     o.group.grace.stores_bytes_max = std::min(o.group.grace.stores_bytes_max, volume_bytes / 4);
-  }
   o.group.pins.history_bytes_max = s.history.pinned_bytes_max;
   o.group.waiting_max = s.limits.inflight_requests_max;
   // A slow follower may leave twice as much unacknowledged as is on its way to a majority.
@@ -196,6 +193,17 @@ int exit_code_of(const storage::error& e) {
 std::size_t loops_of(const config::settings& s) {
   if (s.runtime.loops != 0) return s.runtime.loops;
   return std::clamp<std::size_t>(config::this_host().processors / 2, 1, 8);
+}
+
+/// Beside two snapshots, the log needs five segments, and room for the stores' growth: as much again, or two segments.
+std::uint64_t volume_capacity_of(const config::settings& s) {
+  std::error_code failed;
+  const std::uint64_t volume = std::filesystem::space(s.node.data_dir, failed).capacity;
+  if (failed || volume == 0) return UINT64_MAX;
+  const auto beside = [&](std::uint64_t segments) {
+    return volume - std::min(volume, segments * s.storage.segment_bytes);
+  };
+  return std::max({beside(7) / 2, beside(5) / 3, volume / 16});
 }
 
 std::size_t crypto_threads_of(const config::settings& s) {

@@ -20,6 +20,8 @@ namespace quorumd::daemon {
 [[nodiscard]] int exit_code_of(const storage::error& e);
 /// runtime.loops, or its default if that is 0.
 [[nodiscard]] std::size_t loops_of(const config::settings& s);
+/// The size of stores whose snapshots fit on the data directory's volume as it is now; UINT64_MAX if unknown. Blocks.
+[[nodiscard]] std::uint64_t volume_capacity_of(const config::settings& s);
 /// The number of threads for passwords, and of those for TLS handshakes.
 [[nodiscard]] std::size_t crypto_threads_of(const config::settings& s);
 [[nodiscard]] coro::endpoint endpoint_of(const config::address& a);

@@ -464,7 +464,7 @@ TEST_CASE("a slow snapshot stays within the memory limit while all keys change, 
     const node_id id = at_leader ? w.cluster().leader() : w.follower();
     node::node& n = w.cluster().the_node(id);
     node::memory_budget& memory = n.the_group().queues().memory();
-    memory.set_own_limit(66 * mebibyte); // the capacity is 22 MiB, and spared versions get 14.7 more
+    memory.heap().set_limit(66 * mebibyte); // the capacity is 22 MiB, and spared versions get 14.7 more
     w.write(80);
     const std::string value(mebibyte / 4, 'x');
     std::uint64_t most_spared = 0;

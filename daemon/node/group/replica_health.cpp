@@ -92,11 +92,11 @@ client::status_row replica_health::row() const {
   r.group = resources_.snapshots.group;
   r.calendar_ms = turn_.loop.timers().the_clock().calendar_ms();
   r.archived_ms = turn_.stages.metrics().snapshots_sent.archived_unix_ms;
-  r.memory_bytes = memory().own_limit();
+  r.memory_bytes = memory().heap().limit();
   r.stores_bytes = memory().stored_bytes();
   r.loading = memory().is_loading();
   r.memory_alarm = memory().objection();
-  r.memory_short = memory().is_short();
+  r.memory_short = memory().heap().is_short();
   r.history_yields = state.compacts_when_full();
   r.certificate_days = resources_.reports.certificate_days();
   r.corrupt = turn_.admitted.corrupt();

@@ -117,7 +117,7 @@ void hotstuff_ordering::maintain() {
   cluster_.maintain();
   // Another member could stop all puts with a false limit, so only this member's counts.
   memory_budget& memory = context_.machine.queues().memory();
-  memory.fit_to(context_.options.self.name, memory.own_limit());
+  memory.fit_to(context_.options.self.name, memory.heap().limit());
   health_.maintain();
 }
 

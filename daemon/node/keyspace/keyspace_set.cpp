@@ -123,7 +123,7 @@ void keyspace_set::reads_confirmed(std::uint64_t number, std::optional<log_index
 
 void keyspace_set::maintain_memory() {
   queues_.count_memory();
-  const bool is_short = queues_.memory().is_short();
+  const bool is_short = queues_.memory().heap().is_short();
   const std::uint64_t most = context_.log.serving_term() ? queues_.memory().history_bytes_max() : UINT64_MAX;
   if (most >= queues_.stored_bytes() && !is_short) return;
   each([&](keyspace& k) { // an idle keyspace frees nothing by itself
@@ -175,7 +175,7 @@ bool keyspace_set::apply_some() {
 
 void keyspace_set::serve(coro::duration budget) {
   queues_.count_memory();
-  queues_.memory().measure(context_.turn.stages.turn());
+  queues_.memory().heap().measure(context_.turn.stages.turn());
   turns_.serve(budget);
 }
 

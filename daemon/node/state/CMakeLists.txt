@@ -1,6 +1,6 @@
 # The replicated state: it applies entries, and is saved in snapshots and recovered from them.
 quorumd_library(node_state
-  SOURCES applier.cpp apply_queues.cpp audit_events.cpp catalog.cpp command_reader.cpp memory_budget.cpp
+  SOURCES applier.cpp apply_queues.cpp audit_events.cpp catalog.cpp command_reader.cpp heap_pressure.cpp memory_budget.cpp
           recovery/directory_upgrade.cpp recovery/entry_lender.cpp
           recovery/node_recovery.cpp recovery/offline.cpp recovery/older_state.cpp recovery/repair_sources.cpp
           recovery/saved_keyspace.cpp recovery/peer_fetcher.cpp revision_ages.cpp revision_pins.cpp

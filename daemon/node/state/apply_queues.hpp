@@ -131,7 +131,7 @@ class apply_queues {
   };
 
   [[nodiscard]] bool has_room() const {
-    const std::uint64_t limit = memory_->own_limit();
+    const std::uint64_t limit = memory_->heap().limit();
     return queued_bytes_ < queued_bytes_max && (limit == 0 || queued_bytes_ <= limit / 32);
   }
   void route(entry e);

@@ -16,33 +16,10 @@ void memory_budget::fit_to(const std::string& member, std::uint64_t limit_bytes)
 
 void memory_budget::set_short_peer(const std::string& member, coro::time_point now) {
   const std::lock_guard lock(mutex_);
-  if (short_peer_.empty()) peer_exhausted_at_ = now + exhausted_after;
+  if (short_peer_.empty()) peer_exhausted_at_ = now + heap_pressure::exhausted_after;
   short_peer_ = member;
   has_short_peer_ = !member.empty();
   has_exhausted_peer_ = !member.empty() && now >= peer_exhausted_at_;
-}
-
-void memory_budget::measure(coro::time_point now) {
-  const std::uint64_t limit = own_limit_;
-  if (heap_ == nullptr || (limit == 0 && heap_room_ == UINT64_MAX)) return;
-  const std::unique_lock lock(measuring_, std::try_to_lock);
-  if (!lock || now < measure_at_) return;
-  measure_at_ = now + measure_every;
-  const std::uint64_t most = heap_bytes_max_of(limit);
-  heap_room_ = limit == 0 ? UINT64_MAX : most - std::min(most, heap_->used_bytes(most));
-  exhausted_at_ = is_short() ? std::min(exhausted_at_, now + exhausted_after) : coro::time_point::max();
-  is_exhausted_ = now >= exhausted_at_;
-  squeeze_ = next_squeeze(now, limit);
-}
-
-memory_budget::squeeze memory_budget::next_squeeze(coro::time_point now, std::uint64_t limit_bytes) {
-  constexpr std::uint64_t step_bytes_max = std::uint64_t{32} << 20;
-  const std::uint64_t step = std::min(limit_bytes / 32, step_bytes_max);
-  const std::uint64_t room = heap_room_;
-  squeezes_all_at_ = room < step ? std::min(squeezes_all_at_, now + squeezes_all_after) : coro::time_point::max();
-  if (now >= squeezes_all_at_) return squeeze::all;
-  if (room < 2 * step) return squeeze::newcomers;
-  return room < 3 * step ? squeeze::guests : squeeze::none;
 }
 
 /// A replay may take half of the heap beyond the capacity. Half of that margin is divided among the groups evenly, and
@@ -73,11 +50,11 @@ std::uint64_t memory_budget::free_bytes_without_history() const {
 }
 
 std::uint64_t memory_budget::room_bytes() const {
-  return has_exhausted_peer_ ? 0 : std::min(free_bytes(), heap_room_.load());
+  return has_exhausted_peer_ ? 0 : std::min(free_bytes(), heap_.room_bytes());
 }
 
 bool memory_budget::is_full() const {
-  return free_bytes_without_history() == 0 || is_exhausted_ || has_exhausted_peer_;
+  return free_bytes_without_history() == 0 || heap_.is_exhausted() || has_exhausted_peer_;
 }
 
 /// Groups have different leaders, which do not know each other's writes in flight. So each gets a share of the room.
@@ -92,12 +69,13 @@ std::uint64_t memory_budget::history_bytes_max() const {
   const std::uint64_t share = left == 0 ? UINT64_MAX : left / 2 / std::max<std::uint64_t>(stores_, 1);
   const std::uint64_t volume = volume_capacity_;
   const std::uint64_t on_volume = volume == UINT64_MAX ? volume : volume - std::min(volume, stored_bytes());
-  return std::max(std::min(room_bytes(), on_volume), std::min(share, kv::history_bytes_least));
+  return std::max(std::min({room_bytes(), heap_.history_room_bytes(), on_volume}),
+                  std::min(share, kv::history_bytes_least));
 }
 
 /// Spared versions may take the free capacity, and a third of the memory beyond the capacity.
 std::uint64_t memory_budget::spared_bytes_max() const {
-  const std::uint64_t limit = own_limit_;
+  const std::uint64_t limit = heap_.limit();
   if (limit == 0) return UINT64_MAX;
   const std::uint64_t capacity = capacity_of(limit);
   return capacity - std::min(capacity, stored_bytes()) + (limit - capacity) / 3;
@@ -113,7 +91,8 @@ std::string memory_budget::objection() const {
   const std::uint64_t limit = least_limit_;
   return "the cluster's data has reached the " + std::to_string(capacity_of(limit) >> 20) + " MiB that " +
          smallest_member_ + " can hold within its memory limit of " + std::to_string(limit >> 20) +
-         " MiB; delete keys, or raise that limit. Under HotStuff, deleted keys stay up to the charter's "
+         " MiB; delete keys, or raise that limit. Users, roles and keyspaces count too. Under HotStuff, deleted keys "
+         "stay up to the charter's "
          "history_bytes_max";
 }
 

@@ -1,8 +1,6 @@
 #pragma once
 
 #include <atomic>
-#include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <mutex>
 #include <string>
@@ -10,31 +8,22 @@
 
 #include "coro/clock.hpp"
 #include "daemon/kv/spared_versions.hpp"
-#include "daemon/node/state/heap_gauge.hpp"
+#include "daemon/node/state/heap_pressure.hpp"
 
 namespace quorumd::node {
 
 /// The memory for the stores of all groups and keyspaces. Every member holds the same stores, so the voter with the
 /// least memory sets the capacity. It decides only which commands are proposed, never how they are applied. One for a
-/// node, from any thread.
-///
-/// The sizes of stores are estimates, and a process holds more than its stores. So the heap's real size is the last
-/// guard. At heap_bytes_max_of() its limit, a member is *short* of memory: it frees history, and writes wait. If that
-/// lasts, it is *exhausted*, and puts are refused.
+/// node, from any thread. Stores also get no more than the heaps of the voters have room for.
 class memory_budget {
  public:
-  static constexpr std::chrono::milliseconds measure_every{5};
-  static constexpr std::chrono::seconds exhausted_after{1};
-  static constexpr std::chrono::milliseconds squeezes_all_after{200};
-
-  /// The gauge may be null. Otherwise it must outlive the last measure().
   explicit memory_budget(std::string own_name = {}, heap_gauge* heap = nullptr)
       : own_name_(std::move(own_name))
       , heap_(heap) {}
 
-  /// This process's limit; 0: none.
-  void set_own_limit(std::uint64_t bytes) { own_limit_ = bytes; }
-  [[nodiscard]] std::uint64_t own_limit() const { return own_limit_; }
+  [[nodiscard]] heap_pressure& heap() { return heap_; }
+  [[nodiscard]] const heap_pressure& heap() const { return heap_; }
+
   /// History also yields so that the stores stay below this size, whose snapshots fit on this member's volume.
   void set_volume_capacity(std::uint64_t bytes) { volume_capacity_ = bytes; }
   /// Sets the capacity by the limit of that member; 0: no member has one.
@@ -55,21 +44,6 @@ class memory_budget {
   void shrinkage_changed(std::uint64_t from_bytes, std::uint64_t to_bytes) { shrunk_ += to_bytes - from_bytes; }
   /// Whether the peaks of all groups together exceed the memory, and a group with these figures has its part in that.
   [[nodiscard]] bool must_forget_peak(std::uint64_t group_bytes, std::uint64_t shrunk_bytes) const;
-
-  /// Reads the gauge, unless the last reading is recent. Call it in each turn of a group, and for each new connection.
-  void measure(coro::time_point now);
-  [[nodiscard]] bool is_short() const { return heap_room_ == 0; }
-
-  /// Connections yield in these steps before the member is short, because that stops all puts.
-  enum class squeeze : std::uint8_t {
-    none,
-    guests,    ///< connections without a role leave
-    newcomers, ///< no more than assured_connections() are admitted
-    all,       ///< those beyond that number leave. A short burst of requests does not cause this
-  };
-  [[nodiscard]] squeeze connection_squeeze() const { return squeeze_; }
-  /// So many connections fit beside full stores, even with all their buffers.
-  [[nodiscard]] std::size_t assured_connections() const { return static_cast<std::size_t>(own_limit_ >> 20); }
 
   /// A group begins or ceases to load the keys of a snapshot. They count as stored from the beginning.
   void count_loading(bool begins) { loading_groups_ += begins ? 1 : -1; }
@@ -92,29 +66,28 @@ class memory_budget {
   /// Counts the old versions that snapshots in progress hold beside the stores.
   [[nodiscard]] kv::spared_meter& spared() { return spared_; }
   /// Whether those versions have grown so far that snapshots should be written without pauses.
-  [[nodiscard]] bool hurries_snapshots() const { return spared_ > (is_short() ? 0 : spared_bytes_max() / 8); }
-  /// Whether a leader's puts should wait until the snapshots have written some of them.
-  [[nodiscard]] bool delays_puts() const { return spared_ != 0 && spared_ > spared_bytes_max() / 4 * 3; }
-  /// Whether they would soon exhaust this process's memory. No entry should be applied meanwhile.
+  [[nodiscard]] bool hurries_snapshots() const {
+    return spared_ > (heap_.is_short() || heap_.has_waiting_loans() ? 0 : spared_bytes_max() / 8);
+  }
+  /// Whether a leader's puts should wait until the snapshots have written some of them, or until a loan fits.
+  [[nodiscard]] bool delays_puts() const {
+    return (spared_ != 0 && spared_ > spared_bytes_max() / 4 * 3) || heap_.has_waiting_loans();
+  }
+  /// Whether those versions would soon exhaust this process's memory. No entry should be applied meanwhile.
   [[nodiscard]] bool is_overdrawn() const { return spared_ > spared_bytes_max(); }
 
  private:
-  [[nodiscard]] squeeze next_squeeze(coro::time_point now, std::uint64_t limit_bytes);
   [[nodiscard]] std::uint64_t capacity_beyond(std::uint64_t bytes) const;
   [[nodiscard]] std::uint64_t spared_bytes_max() const;
 
   const std::string own_name_;
-  heap_gauge* const heap_;
-  std::atomic<std::uint64_t> own_limit_ = 0;
+  heap_pressure heap_;
   std::atomic<std::uint64_t> least_limit_ = 0;
   std::atomic<std::uint64_t> volume_capacity_ = UINT64_MAX;
   std::atomic<std::uint64_t> live_ = 0;
   std::atomic<std::uint64_t> history_ = 0;
   std::atomic<std::uint64_t> stores_ = 0;
   std::atomic<std::uint64_t> shrunk_ = 0;
-  std::atomic<std::uint64_t> heap_room_ = UINT64_MAX;
-  std::atomic<squeeze> squeeze_ = squeeze::none;
-  std::atomic<bool> is_exhausted_ = false;
   std::atomic<bool> has_short_peer_ = false;
   std::atomic<bool> has_exhausted_peer_ = false;
   std::atomic<int> loading_groups_ = 0;
@@ -123,10 +96,6 @@ class memory_budget {
   std::string smallest_member_;        ///< under the mutex
   std::string short_peer_;             ///< likewise
   coro::time_point peer_exhausted_at_; ///< likewise
-  std::mutex measuring_;               ///< only tried: one loop measures, and the others never wait for it
-  coro::time_point measure_at_;        ///< under measuring_
-  coro::time_point exhausted_at_ = coro::time_point::max();    ///< likewise
-  coro::time_point squeezes_all_at_ = coro::time_point::max(); ///< likewise
 };
 
 } // namespace quorumd::node

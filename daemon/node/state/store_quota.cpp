@@ -42,9 +42,9 @@ bool adds_account(const kv::command& c) {
           std::holds_alternative<kv::grant_role>(a->what) || std::holds_alternative<kv::grant_permission>(a->what));
 }
 
-bool adds_to_many_accounts(const kv::store& s, const write_request& r) {
+bool adds_dispensable_account(const kv::store& s, const write_request& r) {
   constexpr std::uint64_t few_bytes = std::uint64_t{1} << 20;
-  if (s.accounts().bytes() < few_bytes) return false;
+  if (!r.keyspace && s.accounts().bytes() < few_bytes) return false;
   const auto c = kv::decode_command(r.command.payload());
   return c && adds_account(c->what);
 }

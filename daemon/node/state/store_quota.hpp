@@ -20,9 +20,9 @@ namespace quorumd::node {
                                          std::uint64_t pending_bytes);
 /// Whether the command adds a user, a role, a grant or a permission.
 [[nodiscard]] bool adds_account(const kv::command& c);
-/// Whether the write does so although the store has more than 1 MiB of them. Below that, full memory refuses none,
-/// because an operator may need a user to delete keys.
-[[nodiscard]] bool adds_to_many_accounts(const kv::store& s, const write_request& r);
+/// Whether the write does so, and full memory refuses it. The first MiB in the root keyspace is exempt, because an
+/// operator may need a user to delete keys.
+[[nodiscard]] bool adds_dispensable_account(const kv::store& s, const write_request& r);
 /// Whether a put must wait: for a compaction, or for the effect of the writes in flight, which may add so much.
 [[nodiscard]] bool must_wait_for_quota(const kv::store& s, std::uint64_t growth_bytes);
 

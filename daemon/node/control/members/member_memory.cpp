@@ -16,7 +16,7 @@ void member_memory::announce(node_id to) {
 }
 
 void member_memory::stream_began(node_id peer) {
-  if (seams_.budget.own_limit() != 0) announce(peer);
+  if (seams_.budget.heap().limit() != 0) announce(peer);
   if (limits_.contains(peer)) // it may have started again without a limit
     seams_.transport.send(peer, wire::status_query{.id = memory_question, .group = wire::first_group});
 }
@@ -32,8 +32,8 @@ void member_memory::maintain(coro::time_point now, const roster& members) {
   for (auto& [id, its] : limits_)
     if (seams_.transport.connected(id)) its.seen = now;
   std::erase_if(limits_, [&](const auto& one) { return now - one.second.seen > absence_max; });
-  const std::uint64_t own = seams_.budget.own_limit();
-  const std::pair state(own, seams_.budget.is_short());
+  const std::uint64_t own = seams_.budget.heap().limit();
+  const std::pair state(own, seams_.budget.heap().is_short());
   const bool has_changed = std::exchange(announced_, state) != state;
   std::uint64_t least = 0;
   std::string smallest;

@@ -114,7 +114,7 @@ revision history_limits::spare_deleted(revision due) {
 void history_limits::retain_recent(coro::time_point now, bool has_watchers) {
   kv::store& store = state_.store();
   if (has_watchers) watched_until_ = now + retention;
-  if (now >= watched_until_ || memory_->is_short()) {
+  if (now >= watched_until_ || memory_->heap().is_short()) {
     sampled_ = {};
     store.retain_history({}, 0);
   } else if (!sampled_ || now >= sample_at_) {
@@ -126,7 +126,7 @@ void history_limits::retain_recent(coro::time_point now, bool has_watchers) {
 
 bool history_limits::free_some(coro::duration at_most) {
   if (!state_.store().compact_step(0)) return false;
-  const bool is_urgent = memory_->is_short();
+  const bool is_urgent = memory_->heap().is_short();
   const coro::time_point until = loop_.now() + (is_urgent ? urgent_freeing : at_most);
   for (std::size_t freed = 0; is_urgent || freed < freed_max; freed += slice) {
     if (!state_.store().compact_step(slice)) return false;

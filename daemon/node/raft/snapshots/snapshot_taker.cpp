@@ -76,6 +76,11 @@ void snapshot_taker::lower_peak() {
   if (needed == replay_peak::remedy::snapshot) take_now();
   if (needed != replay_peak::remedy::drop_trailing || taking_ || context_.loop.now() < taken_at_ + followers_time)
     return;
+  // An archiver may keep the entries as long as no follower would replay them.
+  const auto is_behind = [this](const raft::peer_progress& p) {
+    return p.id != context_.self() && p.match < newest_.index;
+  };
+  if (context_.leads() && std::ranges::any_of(context_.core.progress(), is_behind)) unpinned_ = newest_.index;
   drop_through(newest_.index);
   if (shortened_to_ > newest_.index) peak_.trailing_dropped();
 }
@@ -146,7 +151,7 @@ log_index snapshot_taker::keep_from() const {
       after,
       std::max({by_entries, context_.outside.wal.first_within(group, trailing_bytes + since), unwanted_.next()}));
   const std::uint64_t pinned_bytes = std::min(schedule_.bytes_of(holders_.intervals()), 3 * quarter + since);
-  const log_index floor = context_.outside.wal.first_within(group, pinned_bytes).prev();
+  const log_index floor = std::max(context_.outside.wal.first_within(group, pinned_bytes).prev(), unpinned_);
   if (const std::optional<log_index> pinned = holders_.pinned(floor)) from = std::min(from, pinned->next());
   return from;
 }

@@ -117,6 +117,7 @@ class snapshot_taker final : public snapshot_producer {
   log_index shortened_to_;          ///< the last new beginning of the log
   bool kept_for_transfers_ = false; ///< the log may be shortened when the transfers end
   log_index unwanted_;              ///< the entries up to here do not trail a snapshot
+  log_index unpinned_;              ///< the entries up to here do not even stay for a transfer or an archiver
   snapshot_schedule schedule_;
   replay_peak peak_;
   coro::time_point not_before_;     ///< after a failure

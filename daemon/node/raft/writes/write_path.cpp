@@ -204,7 +204,7 @@ void write_path::refuse_growth() {
   std::erase_if(batch_, [&](const write_request& r) {
     const applier* const state = stores_.find(r.keyspace);
     if (state == nullptr) return false;
-    if (!r.grows && !(lacks_memory && adds_to_many_accounts(state->store(), r))) return false;
+    if (!r.grows && !(lacks_memory && adds_dispensable_account(state->store(), r))) return false;
     std::string why = full.empty() ? quota_objection(state->store(), payload_bytes(r), r.keyspace) : full;
     if (why.empty()) why = copy_objection(state->store(), r, free_bytes, pending_bytes);
     pending_bytes += why.empty() ? payload_bytes(r) : 0;

@@ -20,12 +20,12 @@ struct budget_rig {
   coro::time_point now;
 
   budget_rig() {
-    budget.set_own_limit(limit);
+    budget.heap().set_limit(limit);
     budget.fit_to("n1", limit);
   }
   void measure_after(coro::duration time, std::uint64_t bytes) {
     heap.bytes = bytes;
-    budget.measure(now += time);
+    budget.heap().measure(now += time);
   }
 };
 
@@ -58,18 +58,37 @@ TEST_CASE("memory budget: history also yields to the volume") {
 }
 
 TEST_CASE("memory budget: connections yield in steps, and a short burst closes none") {
-  using enum memory_budget::squeeze;
+  using enum heap_pressure::squeeze;
   budget_rig r;
-  const auto squeeze_at = [&](std::uint64_t room_mib, coro::duration after = memory_budget::measure_every) {
+  const auto squeeze_at = [&](std::uint64_t room_mib, coro::duration after = heap_pressure::measure_every) {
     r.measure_after(after, heap_bytes_max_of(r.limit) - room_mib * r.mib);
-    return r.budget.connection_squeeze();
+    return r.budget.heap().connection_squeeze();
   };
   CHECK(squeeze_at(12) == none);
   CHECK(squeeze_at(10) == guests);
   CHECK(squeeze_at(6) == newcomers);
   CHECK(squeeze_at(0) == newcomers);
-  CHECK(squeeze_at(2, memory_budget::squeezes_all_after) == all);
+  CHECK(squeeze_at(2, heap_pressure::squeezes_all_after) == all);
   CHECK(squeeze_at(12) == none);
+}
+
+TEST_CASE("memory budget: puts wait until a loan fits, and it may lie beyond the heap's bound") {
+  budget_rig r;
+  const std::uint64_t most = heap_bytes_max_of(r.limit); // the limit has 8 MiB to lend
+  {
+    heap_pressure::loan block(r.budget.heap(), 32 * r.mib);
+    r.heap.bytes = most - 23 * r.mib;
+    CHECK_FALSE(block.fits());
+    CHECK(r.budget.delays_puts());
+    r.heap.bytes = most - 25 * r.mib;
+    CHECK(block.fits());
+    block.granted();
+    CHECK_FALSE(r.budget.delays_puts());
+    r.measure_after(heap_pressure::measure_every, most + 7 * r.mib);
+    CHECK_FALSE(r.budget.heap().is_short());
+  }
+  r.measure_after(heap_pressure::measure_every, most + 7 * r.mib);
+  CHECK(r.budget.heap().is_short());
 }
 
 TEST_CASE("memory budget: a group forgets its peak only once the peaks of all groups exceed the memory") {
@@ -94,22 +113,22 @@ TEST_CASE("memory budget: a group forgets its peak only once the peaks of all gr
 TEST_CASE("memory budget: a full heap first takes history, then delays puts, and then refuses them while it lasts") {
   budget_rig r;
   const std::uint64_t most = heap_bytes_max_of(r.limit);
-  r.measure_after(memory_budget::measure_every, most - 3 * r.mib);
+  r.measure_after(heap_pressure::measure_every, most - 3 * r.mib - 3 * (r.limit / 32)); // connections keep three steps
   CHECK(r.budget.history_bytes_max() == 3 * r.mib);
   CHECK_FALSE(r.budget.must_wait(0));
-  r.measure_after(memory_budget::measure_every / 2, most);
+  r.measure_after(heap_pressure::measure_every / 2, most);
   CHECK(r.heap.readings == 1);
-  r.measure_after(memory_budget::measure_every, most);
+  r.measure_after(heap_pressure::measure_every, most);
   CHECK(r.budget.must_wait(0));
   CHECK_FALSE(r.budget.is_full());
-  r.measure_after(memory_budget::exhausted_after, most);
+  r.measure_after(heap_pressure::exhausted_after, most);
   CHECK(r.budget.objection().starts_with("n1 has nearly reached its memory limit"));
   SUBCASE("until the heap shrinks") {
-    r.measure_after(memory_budget::measure_every, most - r.mib);
+    r.measure_after(heap_pressure::measure_every, most - r.mib);
   }
   SUBCASE("until the limit ends") {
-    r.budget.set_own_limit(0);
-    r.measure_after(memory_budget::measure_every, most);
+    r.budget.heap().set_limit(0);
+    r.measure_after(heap_pressure::measure_every, most);
   }
   CHECK_FALSE(r.budget.is_full());
   CHECK_FALSE(r.budget.must_wait(0));

@@ -23,7 +23,7 @@ TEST_CASE("member memory: the smallest voter with data sets the capacity") {
   client::status_row small;
   small.memory_bytes = 3000;
   memory.heard(now, n2, small);
-  budget.set_own_limit(9000);
+  budget.heap().set_limit(9000);
   budget.resized(0, 1000);
   memory.maintain(now, members);
   CHECK(transport.take<wire::status_answer>().size() == 1);
@@ -73,7 +73,7 @@ TEST_CASE("member memory: a voter that is short of memory stops the puts while i
   memory.heard({}, n2, row);
   memory.maintain({}, members);
   CHECK(budget.must_wait(0));
-  const coro::time_point later = coro::time_point() + memory_budget::exhausted_after;
+  const coro::time_point later = coro::time_point() + heap_pressure::exhausted_after;
   memory.maintain(later, members);
   CHECK(budget.objection().starts_with("n2 has nearly reached its memory limit"));
 

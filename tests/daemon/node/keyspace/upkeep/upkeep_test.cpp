@@ -203,7 +203,7 @@ TEST_CASE("history limits: a full heap ends the grace only if history takes much
     memory->fit_to("n2", 120 * mib);
     memory->history_resized(0, history_bytes);
     memory->set_short_peer("n2", w.time.now());
-    memory->set_short_peer("n2", w.time.now() + memory_budget::exhausted_after);
+    memory->set_short_peer("n2", w.time.now() + heap_pressure::exhausted_after);
     REQUIRE(memory->is_full());
     history.compact();
     log.commit();
@@ -222,8 +222,8 @@ TEST_CASE("history limits: a member that is short of memory retains nothing for 
   for (int i = 0; i < 2000; ++i) w.apply(kv::put{.key = "k", .value = "v"});
   w.apply(kv::compact{.revision = store.current(), .automatic = true});
   REQUIRE(store.retained() < store.compacted());
-  memory->set_own_limit(heap.bytes = std::uint64_t{1} << 30);
-  memory->measure(w.time.now());
+  memory->heap().set_limit(heap.bytes = std::uint64_t{1} << 30);
+  memory->heap().measure(w.time.now());
   history.retain_recent(w.time.now(), true);
   CHECK_FALSE(history.free_some(1ms));
   CHECK(store.held_bytes() == store.bytes());
