@@ -29,7 +29,7 @@ void heap_pressure::measure(coro::time_point now) {
   if (!lock || now < measure_at_) return;
   measure_at_ = now + measure_every;
   const std::uint64_t most = heap_bytes_max_of(limit) + std::min(lent_.load(), lendable_of(limit));
-  room_ = limit == 0 ? UINT64_MAX : less_or_zero(most, gauge_->used_bytes(most));
+  room_ = limit == 0 ? UINT64_MAX : less_or_zero(most, wanted_ + gauge_->used_bytes(most));
   exhausted_at_ = is_short() ? std::min(exhausted_at_, now + exhausted_after) : coro::time_point::max();
   is_exhausted_ = now >= exhausted_at_;
   squeeze_ = next_squeeze(now);
@@ -56,14 +56,13 @@ heap_pressure::squeeze heap_pressure::next_squeeze(coro::time_point now) {
 heap_pressure::loan::loan(heap_pressure& from, std::uint64_t bytes)
     : from_(from)
     , bytes_(bytes) {
-  ++from_.waiting_loans_;
+  from_.lent_ += bytes_;
+  from_.wanted_ += bytes_;
 }
 
 heap_pressure::loan::~loan() {
-  if (is_granted_)
-    from_.lent_ -= bytes_;
-  else
-    --from_.waiting_loans_;
+  if (!is_granted_) from_.wanted_ -= bytes_;
+  from_.lent_ -= bytes_;
 }
 
 bool heap_pressure::loan::fits() const {
@@ -76,8 +75,7 @@ bool heap_pressure::loan::fits() const {
 void heap_pressure::loan::granted() {
   QUORUMD_INVARIANT(!is_granted_, "a loan is granted once");
   is_granted_ = true;
-  from_.lent_ += bytes_;
-  --from_.waiting_loans_;
+  from_.wanted_ -= bytes_;
 }
 
 } // namespace quorumd::node

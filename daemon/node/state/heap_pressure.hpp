@@ -49,7 +49,7 @@ class heap_pressure {
   [[nodiscard]] std::size_t assured_connections() const { return static_cast<std::size_t>(limit_ >> 20); }
 
   /// A large block that is needed for a moment, like that of a password's hash. It may lie beyond the heap's bound, as
-  /// far as the limit has room there. Puts wait from its construction until granted().
+  /// far as the limit has room there. Until granted(), it counts as if it were taken, so the member makes room.
   class loan {
    public:
     loan(heap_pressure& from, std::uint64_t bytes);
@@ -67,7 +67,6 @@ class heap_pressure {
     const std::uint64_t bytes_;
     bool is_granted_ = false;
   };
-  [[nodiscard]] bool has_waiting_loans() const { return waiting_loans_ != 0; }
 
  private:
   [[nodiscard]] std::uint64_t step_bytes() const;
@@ -77,7 +76,7 @@ class heap_pressure {
   std::atomic<std::uint64_t> limit_ = 0;
   std::atomic<std::uint64_t> room_ = UINT64_MAX;
   std::atomic<std::uint64_t> lent_ = 0;
-  std::atomic<unsigned> waiting_loans_ = 0;
+  std::atomic<std::uint64_t> wanted_ = 0; ///< the part of it that is not granted yet
   std::atomic<squeeze> squeeze_ = squeeze::none;
   std::atomic<bool> is_exhausted_ = false;
 

@@ -66,14 +66,10 @@ class memory_budget {
   /// Counts the old versions that snapshots in progress hold beside the stores.
   [[nodiscard]] kv::spared_meter& spared() { return spared_; }
   /// Whether those versions have grown so far that snapshots should be written without pauses.
-  [[nodiscard]] bool hurries_snapshots() const {
-    return spared_ > (heap_.is_short() || heap_.has_waiting_loans() ? 0 : spared_bytes_max() / 8);
-  }
-  /// Whether a leader's puts should wait until the snapshots have written some of them, or until a loan fits.
-  [[nodiscard]] bool delays_puts() const {
-    return (spared_ != 0 && spared_ > spared_bytes_max() / 4 * 3) || heap_.has_waiting_loans();
-  }
-  /// Whether those versions would soon exhaust this process's memory. No entry should be applied meanwhile.
+  [[nodiscard]] bool hurries_snapshots() const { return spared_ > (heap_.is_short() ? 0 : spared_bytes_max() / 8); }
+  /// Whether a leader's puts should wait until the snapshots have written some of them.
+  [[nodiscard]] bool delays_puts() const { return spared_ != 0 && spared_ > spared_bytes_max() / 4 * 3; }
+  /// Whether they would soon exhaust this process's memory. No entry should be applied meanwhile.
   [[nodiscard]] bool is_overdrawn() const { return spared_ > spared_bytes_max(); }
 
  private:

@@ -77,13 +77,12 @@ TEST_CASE("memory budget: puts wait until a loan fits, and it may lie beyond the
   const std::uint64_t most = heap_bytes_max_of(r.limit); // the limit has 8 MiB to lend
   {
     heap_pressure::loan block(r.budget.heap(), 32 * r.mib);
-    r.heap.bytes = most - 23 * r.mib;
+    r.measure_after(heap_pressure::measure_every, most - 23 * r.mib);
     CHECK_FALSE(block.fits());
-    CHECK(r.budget.delays_puts());
+    CHECK(r.budget.must_wait(0));
     r.heap.bytes = most - 25 * r.mib;
     CHECK(block.fits());
     block.granted();
-    CHECK_FALSE(r.budget.delays_puts());
     r.measure_after(heap_pressure::measure_every, most + 7 * r.mib);
     CHECK_FALSE(r.budget.heap().is_short());
   }
