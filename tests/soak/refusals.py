@@ -36,6 +36,7 @@ ETCD_ERRORS = (
     # Other clients have written more than history.pinned_bytes_max before a large answer was read.
     ("UNKNOWN", "its answer could not be read: etcdserver: mvcc: required revision has been compacted", Kind.OVERLOADED),
     ("UNKNOWN", "Stream removed", Kind.UNAVAILABLE),
+    ("UNKNOWN", "database space exceeded", Kind.NO_SPACE),  # from locks and elections, as in etcd
     ("UNKNOWN", "election: no leader", Kind.ABSENT),
     ("RESOURCE_EXHAUSTED", "too many requests", Kind.OVERLOADED),
     ("RESOURCE_EXHAUSTED", "the client does not read", Kind.OVERLOADED),
