@@ -428,6 +428,7 @@ provenance without_copied_defaults(const settings& s, provenance from) {
     if (is_in_file && s.*section.*size == usual.*section.*size) from.given.erase(given);
   };
   forget("history.pinned_bytes_max", &settings::history, &history_settings::pinned_bytes_max);
+  forget("auth.bcrypt_cost", &settings::auth, &auth_settings::bcrypt_cost);
   forget("storage.segment_bytes", &settings::storage, &storage_settings::segment_bytes);
   forget("storage.reserve_bytes", &settings::storage, &storage_settings::reserve_bytes);
   forget("storage.snapshot_every_bytes", &settings::storage, &storage_settings::snapshot_every_bytes);
@@ -526,6 +527,8 @@ void fit_to_memory(settings& s, const provenance& from) {
   lower("limits.client_queue_bytes_max", l.client_queue_bytes_max, share(16), 5 * request);
   lower("limits.client_queues_bytes_max", l.client_queues_bytes_max, share(8),
         std::max(2 * l.client_queue_bytes_max, 4 * mib));
+  // scrypt's 32 MiB do not fit beside a full heap. bcrypt takes about as long at this cost, and hardly any memory.
+  if (memory < 256 * mib && !chosen.given.contains("auth.bcrypt_cost")) s.auth.bcrypt_cost = 11;
   lower("limits.watches_bytes_max", l.watches_bytes_max, share(16));
   lower("limits.inflight_requests_max", l.inflight_requests_max, memory / (8 * kib), 2 * l.inflight_per_client_max);
 }

@@ -61,8 +61,6 @@ class node {
   /// Replaces node_options::memory_bytes. From any thread.
   void set_memory_limit(std::uint64_t bytes) { options_.group.memory->heap().set_limit(bytes); }
   [[nodiscard]] memory_budget& memory() const { return *options_.group.memory; }
-  /// For threads that may outlive the node.
-  [[nodiscard]] std::shared_ptr<heap_pressure> shared_heap() const { return {options_.group.memory, &memory().heap()}; }
 
   // --- from any loop ---
   /// The first group, which is the way to `default`.

@@ -182,7 +182,6 @@ class server final : private node::process_reports {
     auto opened = node::node::open(std::move(options), seams, aid.progress(), &aid);
     if (!opened) return opened.error();
     node_ = std::move(*opened);
-    passwords_.borrow_from(node_->shared_heap());
     routes_file_.load();
     return {};
   }

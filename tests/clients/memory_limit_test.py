@@ -70,6 +70,15 @@ class MemoryLimit(unittest.TestCase):
         eventually(lambda: c.healthy(0), 120)
         self.assertLess(c.peak_mib(), before + 24)
 
+    def test_passwords(self):
+        c = self.cluster(1)
+        before = c.peak_mib()
+        for path, body in (("user/add", {"name": "root", "password": "secret"}), ("user/grant", {"user": "root", "role": "root"}),
+                           ("enable", {}), ("authenticate", {"name": "root", "password": "secret"})):
+            self.assertIsNone(c.post(f"auth/{path}", body))
+        self.assertIsNotNone(c.post("auth/authenticate", {"name": "nobody", "password": "secret"}))
+        self.assertLess(c.peak_mib(), before + 16)
+
     def test_copies_of_a_stored_value(self):
         c = self.cluster(1)
         for n in range(20):

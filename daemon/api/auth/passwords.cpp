@@ -13,12 +13,10 @@
 
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 
 namespace quorumd::api {
@@ -98,24 +96,6 @@ std::string new_hash(const std::string& password, const passwords::options& o) {
   const std::string hashed = o.bcrypt_cost != 0 ? bcrypt(password, o.bcrypt_cost) : std::string();
   return hashed.empty() ? hash_password(password, o.log_cost) : hashed;
 }
-
-/// Holds the memory that comparing with this hash takes, or making a new one if it is empty. Runs on a password's
-/// thread, and blocks while that memory does not fit. But a log-in must work at a full member too, so it then goes on.
-class scrypt_memory {
- public:
-  scrypt_memory(node::heap_pressure* heap, std::string_view hashed, const passwords::options& o) {
-    constexpr int looks_max = 100;
-    const auto own = parse(hashed);
-    if (heap == nullptr || (hashed.empty() ? o.bcrypt_cost != 0 : !own)) return;
-    loan_.emplace(*heap, 128 * block_size << (own ? own->log_cost : o.log_cost));
-    for (int look = 0; look < looks_max && !loan_->fits(); ++look)
-      std::this_thread::sleep_for(node::heap_pressure::measure_every);
-    loan_->granted();
-  }
-
- private:
-  std::optional<node::heap_pressure::loan> loan_;
-};
 
 } // namespace
 
@@ -200,8 +180,7 @@ void passwords::run(job_kind kind, std::function<Result()> work, coro::loop& bac
 void passwords::hash(std::string password, coro::loop& back, std::function<void(std::string)> done) {
   run<std::string>(
       job_kind::password,
-      [password = std::move(password), o = options_, heap = heap_]() mutable {
-        const scrypt_memory held(heap.get(), {}, o);
+      [password = std::move(password), o = options_]() mutable {
         std::string hashed = new_hash(password, o);
         OPENSSL_cleanse(password.data(), password.size());
         return hashed;
@@ -212,8 +191,7 @@ void passwords::hash(std::string password, coro::loop& back, std::function<void(
 void passwords::compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) {
   run<bool>(
       job_kind::password,
-      [password = std::move(password), hashed = std::move(hashed), o = options_, heap = heap_]() mutable {
-        const scrypt_memory held(heap.get(), hashed, o);
+      [password = std::move(password), hashed = std::move(hashed), o = options_]() mutable {
         const bool matches = !hashed.empty() && matches_password(password, hashed);
         if (hashed.empty()) (void)new_hash("nobody", o); // takes as long as for a user who exists
         OPENSSL_cleanse(password.data(), password.size());

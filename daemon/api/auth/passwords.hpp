@@ -2,7 +2,6 @@
 
 #include "coro/worker.hpp"
 #include "daemon/node/keyspace/accounts/password_hasher.hpp"
-#include "daemon/node/state/heap_pressure.hpp"
 
 #include <array>
 #include <cstddef>
@@ -29,9 +28,6 @@ class passwords final : public node::password_hasher {
   explicit passwords(const options& o);
   ~passwords() override;
 
-  /// From now on, scrypt waits a little for its memory. Call it before the first job.
-  void borrow_from(std::shared_ptr<node::heap_pressure> heap) { heap_ = std::move(heap); }
-
   [[nodiscard]] std::size_t width() const override { return lanes_.size(); }
   void hash(std::string password, coro::loop& back, std::function<void(std::string)> done) override;
   void compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) override;
@@ -56,7 +52,6 @@ class passwords final : public node::password_hasher {
   [[nodiscard]] lane& lane_for(job_kind kind);
 
   const options options_;
-  std::shared_ptr<node::heap_pressure> heap_;
   std::array<unsigned char, 32> key_{};
   std::mutex mutex_; ///< guards the jobs and the content of the lanes
   std::list<std::unique_ptr<listed_job>> jobs_;

@@ -1,7 +1,6 @@
 #include "daemon/node/state/heap_pressure.hpp"
 
 #include "consensus/types/capacity.hpp"
-#include "consensus/types/invariant.hpp"
 
 #include <algorithm>
 
@@ -14,12 +13,6 @@ std::uint64_t less_or_zero(std::uint64_t bytes, std::uint64_t taken) {
   return bytes - std::min(bytes, taken);
 }
 
-/// The memory that neither the heap nor the program's code and stacks need.
-std::uint64_t lendable_of(std::uint64_t limit_bytes) {
-  constexpr std::uint64_t program_bytes = std::uint64_t{32} << 20;
-  return less_or_zero(limit_bytes, heap_bytes_max_of(limit_bytes) + program_bytes);
-}
-
 } // namespace
 
 void heap_pressure::measure(coro::time_point now) {
@@ -28,8 +21,8 @@ void heap_pressure::measure(coro::time_point now) {
   const std::unique_lock lock(measuring_, std::try_to_lock);
   if (!lock || now < measure_at_) return;
   measure_at_ = now + measure_every;
-  const std::uint64_t most = heap_bytes_max_of(limit) + std::min(lent_.load(), lendable_of(limit));
-  room_ = limit == 0 ? UINT64_MAX : less_or_zero(most, wanted_ + gauge_->used_bytes(most));
+  const std::uint64_t most = heap_bytes_max_of(limit);
+  room_ = limit == 0 ? UINT64_MAX : less_or_zero(most, gauge_->used_bytes(most));
   exhausted_at_ = is_short() ? std::min(exhausted_at_, now + exhausted_after) : coro::time_point::max();
   is_exhausted_ = now >= exhausted_at_;
   squeeze_ = next_squeeze(now);
@@ -51,31 +44,6 @@ heap_pressure::squeeze heap_pressure::next_squeeze(coro::time_point now) {
   if (now >= squeezes_all_at_) return squeeze::all;
   if (room < 2 * step) return squeeze::newcomers;
   return room < squeeze_steps * step ? squeeze::guests : squeeze::none;
-}
-
-heap_pressure::loan::loan(heap_pressure& from, std::uint64_t bytes)
-    : from_(from)
-    , bytes_(bytes) {
-  from_.lent_ += bytes_;
-  from_.wanted_ += bytes_;
-}
-
-heap_pressure::loan::~loan() {
-  if (!is_granted_) from_.wanted_ -= bytes_;
-  from_.lent_ -= bytes_;
-}
-
-bool heap_pressure::loan::fits() const {
-  const std::uint64_t limit = from_.limit_;
-  if (from_.gauge_ == nullptr || limit == 0) return true;
-  const std::uint64_t most = less_or_zero(heap_bytes_max_of(limit) + lendable_of(limit), bytes_);
-  return from_.gauge_->used_bytes(most) <= most;
-}
-
-void heap_pressure::loan::granted() {
-  QUORUMD_INVARIANT(!is_granted_, "a loan is granted once");
-  is_granted_ = true;
-  from_.wanted_ -= bytes_;
 }
 
 } // namespace quorumd::node

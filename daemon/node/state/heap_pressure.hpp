@@ -48,26 +48,6 @@ class heap_pressure {
   /// So many connections fit beside full stores, even with all their buffers.
   [[nodiscard]] std::size_t assured_connections() const { return static_cast<std::size_t>(limit_ >> 20); }
 
-  /// A large block that is needed for a moment, like that of a password's hash. It may lie beyond the heap's bound, as
-  /// far as the limit has room there. Until granted(), it counts as if it were taken, so the member makes room.
-  class loan {
-   public:
-    loan(heap_pressure& from, std::uint64_t bytes);
-    ~loan();
-    loan(const loan&) = delete;
-    loan& operator=(const loan&) = delete;
-
-    /// Whether the block fits now. Reads the gauge, and returns free memory to the system.
-    [[nodiscard]] bool fits() const;
-    /// The caller takes the block now.
-    void granted();
-
-   private:
-    heap_pressure& from_;
-    const std::uint64_t bytes_;
-    bool is_granted_ = false;
-  };
-
  private:
   [[nodiscard]] std::uint64_t step_bytes() const;
   [[nodiscard]] squeeze next_squeeze(coro::time_point now);
@@ -75,8 +55,6 @@ class heap_pressure {
   heap_gauge* const gauge_;
   std::atomic<std::uint64_t> limit_ = 0;
   std::atomic<std::uint64_t> room_ = UINT64_MAX;
-  std::atomic<std::uint64_t> lent_ = 0;
-  std::atomic<std::uint64_t> wanted_ = 0; ///< the part of it that is not granted yet
   std::atomic<squeeze> squeeze_ = squeeze::none;
   std::atomic<bool> is_exhausted_ = false;
 

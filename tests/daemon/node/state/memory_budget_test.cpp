@@ -72,24 +72,6 @@ TEST_CASE("memory budget: connections yield in steps, and a short burst closes n
   CHECK(squeeze_at(12) == none);
 }
 
-TEST_CASE("memory budget: puts wait until a loan fits, and it may lie beyond the heap's bound") {
-  budget_rig r;
-  const std::uint64_t most = heap_bytes_max_of(r.limit); // the limit has 8 MiB to lend
-  {
-    heap_pressure::loan block(r.budget.heap(), 32 * r.mib);
-    r.measure_after(heap_pressure::measure_every, most - 23 * r.mib);
-    CHECK_FALSE(block.fits());
-    CHECK(r.budget.must_wait(0));
-    r.heap.bytes = most - 25 * r.mib;
-    CHECK(block.fits());
-    block.granted();
-    r.measure_after(heap_pressure::measure_every, most + 7 * r.mib);
-    CHECK_FALSE(r.budget.heap().is_short());
-  }
-  r.measure_after(heap_pressure::measure_every, most + 7 * r.mib);
-  CHECK(r.budget.heap().is_short());
-}
-
 TEST_CASE("memory budget: a group forgets its peak only once the peaks of all groups exceed the memory") {
   using enum replay_peak::remedy;
   budget_rig r;
