@@ -173,7 +173,7 @@ auth:
   open_members_and_renewals: false
   # From 4 on, new passwords are hashed with bcrypt at this cost, so that they also work in etcd. 0: with
   # scrypt. (0 to 14)
-  bcrypt_cost: 0
+  # bcrypt_cost: 0
 
 # A record of log-ins, refusals, and changes of users, members, certificates and settings.
 audit:
