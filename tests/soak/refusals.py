@@ -37,6 +37,7 @@ ETCD_ERRORS = (
     ("UNKNOWN", "its answer could not be read: etcdserver: mvcc: required revision has been compacted", Kind.OVERLOADED),
     ("UNKNOWN", "Stream removed", Kind.UNAVAILABLE),
     ("UNKNOWN", "database space exceeded", Kind.NO_SPACE),  # from locks and elections, as in etcd
+    ("UNKNOWN", "etcdserver: request timed out", Kind.UNAVAILABLE),  # likewise
     ("UNKNOWN", "election: no leader", Kind.ABSENT),
     ("RESOURCE_EXHAUSTED", "too many requests", Kind.OVERLOADED),
     ("RESOURCE_EXHAUSTED", "the client does not read", Kind.OVERLOADED),
