@@ -14,6 +14,7 @@ cmd_fmt() {
 
 # Any finding is an error. False ones are marked in the sources.
 # The examples, and the console's scripts that begin with @ts-check.
+# With a warm cache, mypy takes the soak's ignored import of protobuf for unused.
 check_types() {
   command -v npm >/dev/null || install_packages nodejs npm
   mkdir -p build/types
@@ -28,7 +29,7 @@ check_types() {
     MYPYPATH=tests/bench mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports \
       --no-error-summary --cache-dir build/types/mypy-peers tests/bench/peers/large*.py tests/bench/peers/archive.py &&
     MYPYPATH=tests/clients:tests/soak mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports \
-      --no-error-summary --cache-dir build/types/mypy-soak tests/soak/*.py tests/soak/workloads
+      --no-warn-unused-ignores --no-error-summary --cache-dir build/types/mypy-soak tests/soak/*.py tests/soak/workloads
 }
 
 cmd_lint() {

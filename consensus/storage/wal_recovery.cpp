@@ -79,8 +79,8 @@ result<void> recovery::drop_reserve() {
   return {};
 }
 
-/// Other programs may take whatever stays free, and the next start would then find no room. So the space that this start
-/// has freed and does not need goes back to the reserve, up to one segment.
+/// Other programs may take whatever stays free, and the next start would then find no room. So the space that this
+/// start has freed and does not need goes back to the reserve, up to one segment.
 result<void> recovery::refill_reserve() {
   const result<std::uint64_t> free = fs_.free_bytes(directory_);
   if (!free) return free.error();

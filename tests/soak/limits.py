@@ -36,8 +36,3 @@ def watches_bytes(memory: int) -> int:
 
 def connections(memory: int) -> int:
     return memory // (64 * KIB)
-
-
-def connections(memory: int) -> int:
-    """The default of limits.clients_max, less some places for the other clients."""
-    return memory // (64 * KIB) * 3 // 4

@@ -9,7 +9,8 @@ from refusals import Refused
 
 def crowd(client: Client) -> None:
     """The member may refuse or close them. The other clients must go on, and its memory must hold."""
-    at, count = client.member(), client.draws.size(limits.connections(client.situation.plan.memory), 16)
+    most = limits.connections(client.situation.plan.memory) * 3 // 4  # the other clients need places too
+    at, count = client.member(), client.draws.size(most, 16)
     client.situation.note(f"opens {count} connections to n{at + 1}")
     with contextlib.ExitStack() as connections:
         with contextlib.suppress(Refused):
