@@ -113,6 +113,17 @@ void read_entries(const chunk_ref& chunk, std::span<const std::byte> bytes, std:
   require(bytes.empty(), codec_errc::count, "an append has more bytes than entries");
 }
 
+/// Entries stay in the log's cache, which counts only their own bytes. A few of them must not keep a whole read chunk
+/// there, whose rest is other groups' traffic. So only large appends are shared, and small ones are copied.
+shared_bytes bytes_to_keep(std::span<const std::byte> bytes, frame_reader& source) {
+  constexpr std::size_t shared_bytes_least = std::size_t{64} * 1024;
+  if (bytes.empty() || bytes.size() >= shared_bytes_least) return {source.share(), bytes};
+  chunk_ref own = chunk_ref::allocate(bytes.size());
+  std::memcpy(own.data(), bytes.data(), bytes.size());
+  const std::span<const std::byte> copy(own.data(), bytes.size());
+  return {std::move(own), copy};
+}
+
 raft::append_request read_append(schema::AppendRequest::Reader from, frame_reader& source) {
   raft::append_request m;
   m.term = number<term>(from.getTerm());
@@ -123,10 +134,12 @@ raft::append_request read_append(schema::AppendRequest::Reader from, frame_reade
   m.is_notice = from.getNotice();
   const std::span<const std::byte> bytes = bytes_of(from.getEntries());
   const std::size_t count = from.getCount();
-  if (count != 0)
-    read_entries(source.share(), bytes, count, group_id(from.getGroup()), m);
-  else
+  if (count != 0) {
+    const auto [chunk, kept] = bytes_to_keep(bytes, source);
+    read_entries(chunk, kept, count, group_id(from.getGroup()), m);
+  } else {
     require(bytes.empty(), codec_errc::count, "an append has more bytes than entries");
+  }
   return m;
 }
 

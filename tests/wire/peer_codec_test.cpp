@@ -5,6 +5,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <functional>
 
 using namespace quorumd;
 using namespace quorumd::wire;
@@ -97,8 +98,24 @@ TEST_CASE("a frame with a flipped bit is refused") {
   }
 }
 
-// Received entries refer to the bytes that were read, and stay valid while the reader continues.
-TEST_CASE("received entries are slices of the read chunk") {
+TEST_CASE("only large appends keep the read chunk in memory") {
+  for (const std::uint64_t count : {1U, 3000U}) {
+    std::vector<entry> sent;
+    for (std::uint64_t n = 0; n < count; ++n) sent.push_back(entry_at(11 + n, 3));
+    byte_buffer out;
+    encode_peer(out, group_id(1), append_of(std::move(sent)));
+    received r;
+    r.take(out.bytes());
+    REQUIRE(r.messages.size() == 1);
+    const chunk_ref read = r.reader.share();
+    const entry& e = std::get<raft::append_request>(std::get<raft_message>(r.messages[0]).body).entries.front();
+    const bool is_shared = std::less_equal()(read.data(), e.encoded().data()) &&
+                           std::less()(e.encoded().data(), read.data() + read.size());
+    CHECK(is_shared == (count != 1));
+  }
+}
+
+TEST_CASE("received entries stay valid while the reader continues") {
   byte_buffer out;
   encode_peer(out, group_id(1), append_of({entry_at(11, 3), entry_at(12, 5)}));
   received r;
