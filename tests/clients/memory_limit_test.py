@@ -70,6 +70,21 @@ class MemoryLimit(unittest.TestCase):
         eventually(lambda: c.healthy(0), 120)
         self.assertLess(c.peak_mib(), before + 24)
 
+    def test_a_quiet_group_beside_a_busy_one(self):
+        """One stream carries the entries of both, and the quiet group's stay in the cache."""
+        c = self.cluster(3, "keyspaces.groups=2", "history.bytes_max=1MiB")
+        c.admin("member", "update", "n1", "--priority=90")
+        made = {name: c.admin("-w", "json", "keyspace", "create", name, "--open", "--quota=2MiB").stdout for name in "abcd"}
+        busy = next(name for name, text in made.items() if json.loads(text)["group"] == 2)
+        eventually(lambda: "2 groups: n1 leads" in (said := c.admin("status").stderr) and "; n" not in said)
+        before = c.peak_mib()
+        with ThreadPoolExecutor(1) as pool:
+            flood = pool.submit(c.bench, "--keyspace", busy, "--total=60000", "--clients=128", "--value-size=4000", "--key-space=10")
+            while not flood.done():
+                self.assertIsNone(c.post("kv/put", {"key": b64("small")}))
+            flood.result()
+        self.assertLess(c.peak_mib(), before + 40)
+
     def test_passwords(self):
         c = self.cluster(1)
         before = c.peak_mib()
