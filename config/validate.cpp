@@ -527,7 +527,7 @@ void fit_to_memory(settings& s, const provenance& from) {
   lower("limits.client_queue_bytes_max", l.client_queue_bytes_max, share(16), 5 * request);
   lower("limits.client_queues_bytes_max", l.client_queues_bytes_max, share(8),
         std::max(2 * l.client_queue_bytes_max, 4 * mib));
-  // scrypt's 32 MiB do not fit beside a full heap. bcrypt takes about as long at this cost, and hardly any memory.
+  // scrypt's 32 MiB do not fit beside a full heap. bcrypt takes hardly any memory.
   if (memory < 256 * mib && !chosen.given.contains("auth.bcrypt_cost")) s.auth.bcrypt_cost = 11;
   lower("limits.watches_bytes_max", l.watches_bytes_max, share(16));
   lower("limits.inflight_requests_max", l.inflight_requests_max, memory / (8 * kib), 2 * l.inflight_per_client_max);
