@@ -40,11 +40,12 @@ TEST_CASE("loop disk: a frozen disk") {
   const std::size_t leader = c.wait_leader();
   {
     const frozen_disk frozen(disks, leader);
+    run.feed(words, 2000, 3000); // only a write shows that the disk is frozen
     const std::size_t next = c.wait_leader(seconds(10), leader);
     REQUIRE(next != leader);
     REQUIRE(put_once(c.client_place(next), "while", "the old leader's disk is frozen", seconds(5)).code ==
             request_errc::none);
-    run.feed(words, 2000, 4000);
+    run.feed(words, 3000, 4000);
     std::this_thread::sleep_for(seconds(3));
     REQUIRE(c.running(leader));
   }
