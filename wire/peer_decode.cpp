@@ -113,8 +113,8 @@ void read_entries(const chunk_ref& chunk, std::span<const std::byte> bytes, std:
   require(bytes.empty(), codec_errc::count, "an append has more bytes than entries");
 }
 
-/// Entries stay in the log's cache, which counts only their own bytes. A few of them must not keep a whole read chunk
-/// there, whose rest is other groups' traffic. So only large appends are shared, and small ones are copied.
+/// Entries stay in the log's cache, which counts their whole chunk. A few of them must not fill it with read chunks,
+/// whose rest is other groups' traffic. So only large appends are shared, and small ones are copied.
 shared_bytes bytes_to_keep(std::span<const std::byte> bytes, frame_reader& source) {
   constexpr std::size_t shared_bytes_least = std::size_t{64} * 1024;
   if (bytes.empty() || bytes.size() >= shared_bytes_least) return {source.share(), bytes};

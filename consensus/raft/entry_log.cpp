@@ -6,6 +6,13 @@
 #include <utility>
 
 namespace quorumd::raft {
+namespace {
+
+bool shares_chunk(const entry& e, const entry* neighbour) {
+  return neighbour != nullptr && neighbour->chunk().data() == e.chunk().data();
+}
+
+} // namespace
 
 entry_log::entry_log(log_index start, term start_term, std::vector<term_run> runs, log_index last)
     : start_(start)
@@ -43,15 +50,22 @@ void entry_log::append(entry e) {
   QUORUMD_INVARIANT(e.index() == last_.next(), "entries are appended without gaps");
   QUORUMD_INVARIANT(e.term() >= last_term(), "terms never fall along the log");
   if (runs_.empty() || runs_.back().term != e.term()) runs_.push_back({e.index(), e.term()});
+  if (!shares_chunk(e, cached(last_))) chunks_.add(e.chunk());
   last_ = e.index();
   cache_bytes_ += e.encoded().size();
   cache_.push_back(std::move(e));
 }
 
+// The entry is about to leave an end of the cache.
+void entry_log::uncache(const entry& e, const entry* neighbour) {
+  cache_bytes_ -= e.encoded().size();
+  if (!shares_chunk(e, neighbour)) chunks_.remove(e.chunk());
+}
+
 void entry_log::truncate(log_index from) {
   QUORUMD_INVARIANT(from > start_, "a truncation leaves the log's start alone");
   while (last_ >= from && !cache_.empty()) {
-    cache_bytes_ -= cache_.back().encoded().size();
+    uncache(cache_.back(), cached(last_.prev()));
     cache_.pop_back();
     last_ = last_.prev();
   }
@@ -62,6 +76,7 @@ void entry_log::truncate(log_index from) {
 void entry_log::restart(log_index start, term start_term) {
   cache_.clear();
   cache_bytes_ = 0;
+  chunks_ = {};
   runs_.clear();
   start_ = last_ = start;
   start_term_ = start_term;
@@ -88,8 +103,8 @@ const entry* entry_log::cached(log_index index) const {
 }
 
 void entry_log::evict(log_index upto, std::size_t bytes_max) {
-  while (!cache_.empty() && cache_bytes_ > bytes_max && cache_.front().index() <= upto) {
-    cache_bytes_ -= cache_.front().encoded().size();
+  while (!cache_.empty() && chunks_.bytes() > bytes_max && cache_.front().index() <= upto) {
+    uncache(cache_.front(), cached(cache_first().next()));
     cache_.pop_front();
   }
 }

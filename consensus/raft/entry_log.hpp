@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/raft/chunk_tally.hpp"
 #include "consensus/raft/ring.hpp"
 #include "consensus/types/configuration.hpp"
 #include "consensus/types/entry.hpp"
@@ -43,12 +44,15 @@ class entry_log {
   [[nodiscard]] const entry* cached(log_index index) const;
   /// The first cached index; last_index() + 1 if the cache is empty.
   [[nodiscard]] log_index cache_first() const { return last_.next() - cache_.size(); }
+  /// The bytes of the cached entries themselves.
   [[nodiscard]] std::size_t cache_bytes() const { return cache_bytes_; }
-  /// Drops the oldest entries from the cache until it holds at most `bytes_max`, but none after `upto`.
+  /// Drops the oldest entries from the cache until it keeps at most `bytes_max` in memory, but none after `upto`. Whole
+  /// chunks count, because an entry shares its chunk with reads and with other groups' entries.
   void evict(log_index upto, std::size_t bytes_max);
 
  private:
   [[nodiscard]] std::size_t run_of(log_index index) const;
+  void uncache(const entry& e, const entry* neighbour);
 
   log_index start_;
   term start_term_;
@@ -56,6 +60,7 @@ class entry_log {
   log_index last_;
   ring<entry> cache_; // holds cache_first() to last_index()
   std::size_t cache_bytes_ = 0;
+  chunk_tally chunks_; // one reference for each run of cached entries in the same chunk
 };
 
 } // namespace quorumd::raft

@@ -49,6 +49,8 @@ class entry {
   [[nodiscard]] std::span<const std::byte> payload() const { return {data_ + entry_header_bytes, payload_bytes_}; }
   /// Header, payload and padding: the same bytes in every log and frame.
   [[nodiscard]] std::span<const std::byte> encoded() const { return {data_, entry_encoded_bytes(payload_bytes_)}; }
+  /// The chunk that holds these bytes. It may be much larger.
+  [[nodiscard]] const chunk_ref& chunk() const { return chunk_; }
 
   /// A new entry with its own chunk: for the core's own entries and for tests.
   [[nodiscard]] static entry make(group_id group, quorumd::term term, log_index index, entry_kind kind,

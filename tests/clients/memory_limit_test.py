@@ -85,6 +85,19 @@ class MemoryLimit(unittest.TestCase):
             flood.result()
         self.assertLess(c.peak_mib(), before + 40)
 
+    def test_puts_among_reads_while_a_member_is_away(self):
+        """The leader caches the entries for that member, and each shares its chunk with reads."""
+        c = self.cluster(3)
+        c.admin("leader", "transfer", "n3")
+        c.stop(0)
+        before = c.peak_mib()
+        link = self.enterContext(contextlib.closing(http.client.HTTPConnection(c.client(2), timeout=60)))
+        calls = [("put", json.dumps({"key": b64("k")}))] + [("range", json.dumps({"key": b64("r" * 2000)}))] * 4
+        for call, body in calls * 5000:
+            link.request("POST", f"/v3/kv/{call}", body)
+            self.assertIn(b"header", link.getresponse().read())
+        self.assertLess(c.peak_mib(), before + 16)
+
     def test_passwords(self):
         c = self.cluster(1)
         before = c.peak_mib()

@@ -9,6 +9,7 @@
 
 #include <doctest/doctest.h>
 
+#include <array>
 #include <deque>
 #include <limits>
 
@@ -168,6 +169,25 @@ TEST_CASE("log: compaction and eviction") {
   log.restart(log_index(9), term(2));
   CHECK(log.cache_first() == log_index(10));
   CHECK(log.term_at(log_index(9)) == term(2));
+}
+
+// Two connections' entries alternate, and the rest of their chunks is other traffic.
+TEST_CASE("log: the cache's limit counts each chunk once, with its whole size") {
+  constexpr std::size_t chunk_bytes = 1024;
+  std::array arenas{chunk_arena(chunk_bytes), chunk_arena(chunk_bytes)};
+  entry_log log(log_index(0), term(0), {}, log_index(0));
+  for (const std::size_t from : {0U, 0U, 1U, 0U, 1U, 1U, 0U}) {
+    proposal p(arenas.at(from), 0);
+    p.finish();
+    log.append(std::move(p).seal(group_id(1), term(1), log.last_index().next()));
+  }
+  log.evict(log.last_index(), 2 * chunk_bytes);
+  CHECK(log.cache_first() == log_index(1));
+  log.truncate(log_index(7));
+  log.evict(log.last_index(), chunk_bytes);
+  CHECK(log.cache_first() == log_index(5));
+  log.evict(log.last_index(), chunk_bytes - 1);
+  CHECK(log.cache_bytes() == 0);
 }
 
 // A write counts only for entries that are still in the log.
