@@ -106,7 +106,6 @@ enum class bug : std::uint8_t {
   serve_before_applied,  ///< a read is served before its index is applied
   call_unsent,           ///< a request is reported as not applied though it was forwarded to a leader
   accept_any_data,       ///< a member may start with the data directory of another node
-  publish_early,         ///< a snapshot counts before the log after it is durable
   never_shorten,         ///< snapshots do not shorten the log
   age_by_answer,         ///< the age of a read counts from the leader's answer, not from the question
   expire_by_follower,    ///< a new leader counts a lease's time from when it applied the grant

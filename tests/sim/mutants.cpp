@@ -70,7 +70,6 @@ constexpr std::array mutants{
     mutant{bug::call_written_unsent},
     mutant{bug::keep_places},
     mutant{bug::accept_any_data, "members"},
-    mutant{bug::publish_early, "slow-disks"},
     mutant{bug::never_shorten},
     mutant{bug::keep_replaced_progress, "drills"},
     mutant{bug::bulk_first, "narrow"},

@@ -186,23 +186,51 @@ TEST_CASE("a node that stops while it checks a snapshot continues after its rest
   CHECK(w.counts()[counter::snapshots_installed] == 1);
 }
 
-// A follower's slow log has not written the entries that its new snapshot covers. Then it finds no room, because the
-// snapshot's file uses it. The snapshot is given up, and taken again when there is room.
-TEST_CASE("a snapshot does not wait for a log that needs the space of its file") {
+// The follower applies entries that its slow log has yet to write, and they do not fit beside its snapshot. The leader
+// knows nothing of that volume.
+TEST_CASE("a follower's lagging log never takes the space of its snapshot") {
+  for (const std::size_t spare_mebibytes : {11U, 12U, 14U, 17U}) {
+    CAPTURE(spare_mebibytes);
+    plan p = slow_snapshots();
+    p.snapshot_worker.per_mib = 50ms;
+    world w(p);
+    const node_id full = w.follower();
+    node::keyspace& keys = w.cluster().the_node(full).the_keyspace();
+    w.write(30);
+    w.go_on(1s);
+    w.cluster().the_process(full).set_log_worker({.least = 500ms, .most = 500ms});
+    sim_disk& disk = w.cluster().disk(full);
+    disk.set_capacity(disk.used_bytes() + spare_mebibytes * mebibyte);
+    const std::string value(mebibyte / 4, 'v');
+    for (int round = 0; round != 200; ++round) { // the state keeps its size
+      w.add(kv::put{.key = "key0", .value = value, .lease = {}});
+      w.add(kv::compact{w.cluster().the_node(w.cluster().leader()).the_keyspace().store().current()});
+      w.submit();
+      w.go_on(100ms);
+    }
+    CHECK(w.until([&] { return w.caught_up(full) && w.core(full).persisted_index() == w.core(full).commit(); }, 200s));
+    CHECK(w.until([&] { return keys.cluster().own_status().accepting; }, 60s));
+    CHECK(w.counts()[counter::snapshots_ahead] != 0);
+  }
+}
+
+TEST_CASE("a member that crashes with a snapshot ahead of its log starts after that snapshot") {
   plan p = slow_snapshots();
-  p.snapshot_worker.per_mib = 50ms;
+  p.snapshot_worker.per_mib = 5ms;
   world w(p);
-  const node_id full = w.follower();
-  w.write(30);
+  const node_id slow = w.follower();
+  w.write(25);
   w.go_on(1s);
-  w.cluster().the_process(full).set_log_worker({.least = 2s, .most = 2s});
-  sim_disk& disk = w.cluster().disk(full);
-  disk.set_capacity(disk.used_bytes() + 18 * mebibyte); // for the snapshot and three segments
-  w.write(30);                                          // ten segments
-  REQUIRE(w.until([&] { return !files_of(w, full, ".tmp").empty(); }, 20s));
-  CHECK(
-      w.until([&] { return w.caught_up(full) && w.core(full).persisted_index() == w.core(full).last_index(); }, 200s));
-  CHECK(files_of(w, full, ".tmp").empty());
+  w.cluster().the_process(slow).set_log_worker({.least = 60s, .most = 60s});
+  w.write(20);
+  REQUIRE(w.until([&] { return !files_of(w, slow, ".snap").empty(); }, 10s));
+  w.go_on(1s);
+  const log_index durable = w.core(slow).persisted_index();
+  REQUIRE(durable < log_index(p.group.snapshots.every_entries));
+  w.cluster().crash(slow, false, 1s, "the test");
+  REQUIRE(w.until([&] { return w.counts()[counter::restarts] == 1 && w.caught_up(slow); }, 120s));
+  CHECK(w.core(slow).first_index() > durable.next());
+  CHECK(w.counts()[counter::snapshots_installed] == 0);
 }
 
 // A full member has no room for a snapshot of all keys. After their deletion there is room, but not for long: the

@@ -97,7 +97,6 @@ constexpr std::array names{
     named_bug{bug::serve_before_applied, "serve-before-applied"},
     named_bug{bug::call_unsent, "call-unsent"},
     named_bug{bug::accept_any_data, "accept-any-data"},
-    named_bug{bug::publish_early, "publish-early"},
     named_bug{bug::never_shorten, "never-shorten"},
     named_bug{bug::age_by_answer, "age-by-answer"},
     named_bug{bug::expire_by_follower, "expire-by-follower"},

@@ -80,7 +80,7 @@ void raft_member::snapshot_taken(log_index index, std::uint64_t) {
   ++counters_[counter::snapshots_taken];
   look_at_files();
   if (host.crashed) return;
-  if (the_raft().core().persisted_index() < index) host.blame("has a snapshot beyond its durable log");
+  if (the_raft().core().persisted_index() < index) ++counters_[counter::snapshots_ahead];
   const auto taken = storage::open_newest_snapshot(host.disk.memory(), "/data/snapshots", group_id(1));
   if (!taken) return cluster_.complain(name_of(id) + " cannot read its own snapshot: " + taken.error().message());
   const snapshot_mark& mark = (*taken)->info().mark;

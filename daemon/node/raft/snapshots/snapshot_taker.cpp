@@ -41,7 +41,7 @@ std::uint64_t snapshot_taker::expected_bytes() const {
 
 /// The log may wait while this holds, so each case must end without it.
 bool snapshot_taker::frees_log() const {
-  if (taking_) return !waits_for_log_;
+  if (taking_) return true;
   if (!context_.admitted.corrupt().empty()) return false;
   const coro::duration pause = not_before_ - context_.loop.now();
   if (too_early() && (pause <= coro::duration() || pause > quick_retry)) return false;
@@ -68,7 +68,11 @@ void snapshot_taker::claim_space() {
 void snapshot_taker::adopt_recovered() {
   const log_index at = schedule_.last();
   if (newest_.index || context_.state.is_loading() || context_.core.first_index() > at) return;
-  newest_ = {.index = at, .term = context_.core.term_at(at), .members = context_.core.members_at(at)};
+  newest_ = mark_at(at);
+}
+
+snapshot_mark snapshot_taker::mark_at(log_index index) const {
+  return {.index = index, .term = context_.core.term_at(index), .members = context_.core.members_at(index)};
 }
 
 void snapshot_taker::lower_peak() {
@@ -105,15 +109,6 @@ void snapshot_taker::maintain() {
   claim_space();
   lower_peak();
   const bool full = !context_.outside.wal.accepting_puts();
-  const bool stuck = context_.outside.wal.waits_for_room();
-  if (!stuck || !waits_for_log_)
-    stuck_since_.reset();
-  else if (!stuck_since_)
-    stuck_since_ = context_.loop.now(); // the log may get the reserve's segment at once
-  else if (context_.loop.now() - *stuck_since_ >= stuck_limit) {
-    hopeless_ = true;
-    persisted_.set();
-  }
   if (taking_) return;
   const bool released = kept_for_transfers_ && holders_.pinned({}).value_or(newest_.index) >= newest_.index;
   const bool is_exhausted = context_.outside.wal.budget().is_exhausted;
@@ -121,7 +116,7 @@ void snapshot_taker::maintain() {
   if ((is_exhausted || released) && newest_.index && keep_from() > shortened_to_) shorten_log();
   if (too_early() || !context_.admitted.corrupt().empty()) return;
   if (context_.machine.queues().reached() <= schedule_.last()) return;
-  if (stuck && !schedule_.would_free_segment()) return;
+  if (context_.outside.wal.waits_for_room() && !schedule_.would_free_segment()) return;
   // Entries count as logged once they are durable, which may be after the last one was applied.
   const bool is_due = full || schedule_.is_due_by_bytes() || schedule_.is_due_by_entries();
   if (is_due_by_space() || (is_due && context_.loop.now() >= rests_until_)) due_.set();
@@ -156,11 +151,16 @@ log_index snapshot_taker::keep_from() const {
   return from;
 }
 
+/// If the snapshot is ahead of the durable log, the log drops the entries that it has, and the others once they are
+/// durable. The log records no mark beyond its own end.
 void snapshot_taker::shorten_log() {
-  const log_index from = keep_from();
   QUORUMD_INVARIANT(newest_.index && newest_.index <= context_.core.commit(),
                     "the log drops only committed entries that a published snapshot covers");
-  context_.outside.wal.truncate_prefix(context_.group(), newest_, from);
+  const log_index durable = context_.core.persisted_index();
+  const log_index from = std::min(keep_from(), durable.next());
+  is_ahead_ = durable < newest_.index;
+  if (!is_ahead_ || from > context_.core.first_index())
+    context_.outside.wal.truncate_prefix(context_.group(), is_ahead_ ? mark_at(durable) : newest_, from);
   context_.core.compacted(newest_, from);
   shortened_to_ = from;
   kept_for_transfers_ = holders_.pinned({}).has_value();
@@ -192,7 +192,7 @@ void snapshot_taker::forget(log_index installed) {
   schedule_.restart_at(installed);
   peak_.clear();
   newest_ = {};
-  if (waits_for_log_) persisted_.set();
+  is_ahead_ = false;
 }
 
 void snapshot_taker::give_up(std::string why) {
@@ -200,7 +200,6 @@ void snapshot_taker::give_up(std::string why) {
   given_up_ = std::move(why);
   ready_.set();
   end_blocks();
-  if (waits_for_log_) persisted_.set();
 }
 
 coro::task<void> snapshot_taker::run() {
@@ -212,7 +211,7 @@ coro::task<void> snapshot_taker::run() {
     due_.consume(); // it may have been set twice
     if (!context_.admitted.corrupt().empty() || context_.state.is_loading()) continue;
     taking_ = true;
-    forgotten_ = hopeless_ = false;
+    forgotten_ = false;
     given_up_.clear();
     auto taken = co_await take();
     taking_ = false;
@@ -226,6 +225,7 @@ coro::task<void> snapshot_taker::run() {
     schedule_.restart_at(mark_.index);
     peak_.snapshot_taken();
     newest_ = mark_;
+    is_ahead_ = false;
     found_no_room_ = 0;
     restarted_ = false;
     last_failure_.clear();
@@ -258,8 +258,7 @@ void snapshot_taker::end_blocks() {
 }
 
 coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
-  const log_index at = context_.machine.queues().reached();
-  mark_ = {.index = at, .term = context_.core.term_at(at), .members = context_.core.members_at(at)};
+  mark_ = mark_at(context_.machine.queues().reached());
   blocks_.emplace(context_.machine.queues(), ready_);
   stored_bytes_ = context_.machine.queues().stored_bytes();
   peak_.snapshot_began(stored_bytes_);
@@ -280,19 +279,9 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   }
   auto written = co_await write_blocks(**writer);
   end_blocks();
-  while (written && !forgotten_ && !hopeless_ && given_up_.empty() && context_.core.persisted_index() < mark_.index) {
-    waits_for_log_ = true;
-    claim_space();
-    co_await persisted_.wait();
-    waits_for_log_ = false;
-  }
-  claim_space();
-  const bool publish = written && !forgotten_ && given_up_.empty() && context_.core.persisted_index() >= mark_.index;
-  const storage::error why_not =
-      given_up_.empty() ? storage::error(storage::error_code::no_space, context_.outside.snapshots.directory,
-                                         "given up: the log needs its disk space")
-                        : storage::error(storage::error_code::corrupt, context_.outside.snapshots.directory,
-                                         "given up: " + given_up_);
+  const bool publish = written && !forgotten_ && given_up_.empty();
+  const storage::error why_not(storage::error_code::corrupt, context_.outside.snapshots.directory,
+                               "given up: " + given_up_);
   // The worker publishes or removes the file.
   auto finish = [w = std::move(*writer), publish, why_not]() mutable -> storage::result<storage::snapshot_file> {
     if (publish) return w->finish();

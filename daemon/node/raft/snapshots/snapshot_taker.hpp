@@ -30,8 +30,10 @@ class snapshot_holders {
 };
 
 /// Takes snapshots of the state machine while it continues to change: a cursor yields bounded slices of one
-/// revision, and a worker writes them. A snapshot is published only when everything up to its index is durable in the
-/// local log. Then the log may begin later.
+/// revision, and a worker writes them. Then the log may begin later.
+///
+/// A snapshot never waits for the log, because the log may wait for the space that the snapshot frees. So it can be
+/// ahead of the durable log. It holds only committed entries, and a start treats it like one that was received.
 ///
 /// The taker claims the disk space of the next snapshot from the log. If disk space or memory runs short meanwhile, the
 /// writes wait, and the snapshot finishes. Belongs to the group's loop.
@@ -43,7 +45,6 @@ class snapshot_taker final : public snapshot_producer {
       , holders_(holders)
       , pace_(context.loop, *this, policy_.rate)
       , due_(context.loop)
-      , persisted_(context.loop)
       , ready_(context.loop)
       , schedule_(context)
       , peak_(context.machine.queues().memory()) {}
@@ -66,7 +67,7 @@ class snapshot_taker final : public snapshot_producer {
   void maintain();
   /// The log's durable end has moved.
   void log_persisted() {
-    if (waits_for_log_) persisted_.set();
+    if (is_ahead_) shorten_log();
   }
   /// A snapshot of that index replaces the state: gives up the one that is being taken.
   void forget(log_index installed);
@@ -94,6 +95,7 @@ class snapshot_taker final : public snapshot_producer {
   [[nodiscard]] bool is_due_by_space() const;
   void claim_space();
   void adopt_recovered();
+  [[nodiscard]] snapshot_mark mark_at(log_index index) const;
   void end_writing();
   void end_blocks();
   [[nodiscard]] bool hurries() const;
@@ -108,13 +110,13 @@ class snapshot_taker final : public snapshot_producer {
   snapshot_holders& holders_;
   snapshot_pace pace_;
   coro::event due_;
-  coro::event persisted_;
   coro::event ready_;                  ///< a further keyspace has reached the snapshot's index
   std::optional<group_blocks> blocks_; ///< the current snapshot's, until they are written
   wire::byte_buffer block_;
   snapshot_mark mark_;              ///< the current snapshot's
   snapshot_mark newest_;            ///< the last one since the start, unless one was installed since
   log_index shortened_to_;          ///< the last new beginning of the log
+  bool is_ahead_ = false;           ///< of the durable log, when that was last shortened
   bool kept_for_transfers_ = false; ///< the log may be shortened when the transfers end
   log_index unwanted_;              ///< the entries up to here do not trail a snapshot
   log_index unpinned_;              ///< the entries up to here do not even stay for a transfer or an archiver
@@ -134,11 +136,8 @@ class snapshot_taker final : public snapshot_producer {
   std::string last_failure_;
   bool taking_ = false;
   bool forgotten_ = false;
-  bool restarted_ = false;                      ///< an attempt since the last snapshot was outdated
-  std::optional<coro::time_point> stuck_since_; ///< the log, for which this waits, has no room
-  bool hopeless_ = false;                       ///< the log waits for the room that this file takes
-  bool waits_for_log_ = false;
-  std::string given_up_; ///< why the current one must not be published; empty: it may
+  bool restarted_ = false; ///< an attempt since the last snapshot was outdated
+  std::string given_up_;   ///< why the current one must not be published; empty: it may
 };
 
 } // namespace quorumd::node
