@@ -24,7 +24,7 @@ namespace {
 
 constexpr std::string_view method = "$scrypt$";
 // Maximums for hashes from outside, which must take neither all memory nor a thread for hours.
-constexpr unsigned log_cost_max = 17;
+constexpr unsigned log_cost_max = passwords::options().log_cost;
 constexpr std::string_view bcrypt_cost_max = "14";
 constexpr std::uint64_t block_size = 8;
 constexpr std::size_t salt_bytes = 16;

@@ -166,6 +166,10 @@ TEST_CASE("rights: one text for a wrong password and for no such user, and nobod
   CHECK_FALSE(r.try_log_in("moved", "Secret").ok());
   moved.set_hashedpassword("bm8gaGFzaA==");
   CHECK(r.ask("Auth/UserAdd", moved, r.root).code == "3");
+  // Each log-in would take 64 MiB: "$scrypt$16$00$" and 64 zeros.
+  moved.set_hashedpassword("JHNjcnlwdCQxNiQwMCQwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAw"
+                           "MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAw");
+  CHECK(r.ask("Auth/UserAdd", moved, r.root).code == "3");
 }
 
 namespace {
