@@ -38,10 +38,10 @@ class Limited(Cluster):
         status = pathlib.Path(f"/proc/{self.processes[-1].pid}/status").read_text("utf-8")
         return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) >> 10
 
-    def gather(self, crowd):
+    def gather(self, crowd, at=0, most=2000):
         """Opens watches on as many connections as the member admits, but stays below limits.clients_max."""
-        for _ in range(2000):
-            watcher = crowd.enter_context(contextlib.closing(http.client.HTTPConnection(self.client(0), timeout=60)))
+        for _ in range(most):
+            watcher = crowd.enter_context(contextlib.closing(http.client.HTTPConnection(self.client(at), timeout=60)))
             watcher.request("POST", "/v3/watch", json.dumps({"create_request": {"key": b64("w")}}))
             answer = crowd.enter_context(watcher.getresponse())
             if answer.status != 200 or b"created" not in answer.readline():
@@ -60,6 +60,11 @@ class Limited(Cluster):
 class MemoryLimit(unittest.TestCase):
     def cluster(self, nodes, *settings):
         return self.enterContext(contextlib.closing(Limited("memory", nodes, (*STEADY, *settings))))
+
+    def allow_many_files(self):
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
 
     def test_a_replay(self):
         c = self.cluster(1)
@@ -126,9 +131,7 @@ class MemoryLimit(unittest.TestCase):
         self.assertLess(c.peak_mib(), before + 32)
 
     def test_a_crowd_stops_no_put_whether_it_comes_before_the_keys_or_after(self):
-        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        self.allow_many_files()
         for comes_first, said in ((True, "the keys need its memory"), (False, "as many as fit into memory")):
             with self.subTest(comes_first=comes_first), contextlib.ExitStack() as crowd:
                 c = crowd.enter_context(contextlib.closing(Limited("memory", 1, STEADY)))
@@ -140,6 +143,20 @@ class MemoryLimit(unittest.TestCase):
                 c.admin("put", "beside", "1")
                 eventually(lambda c=c, said=said: said in c.log(0))
                 self.assertLess(c.peak_mib(), LIMIT_MIB)
+
+    def test_a_crowd_at_a_follower_leaves_room_for_a_burst(self):
+        """The leader cannot hear of the follower's heap before the burst has arrived."""
+        self.allow_many_files()
+        c = self.cluster(3, "limits.clients_max=5000")
+        c.admin("leader", "transfer", "n1")
+        for n in range(8):
+            c.admin("put", f"k{n}", "-", stdin="v" * 1_000_000)
+        c.gather(self.enterContext(contextlib.ExitStack()), at=2, most=4000)
+        self.assertLess(c.peak_mib(), LIMIT_MIB - 42)  # the capacity
+        copies = {"success": [{"request_put": {"key": b64(f"k{n}"), "ignore_value": True}} for n in range(8)]}
+        with ThreadPoolExecutor(32) as pool:
+            self.assertEqual(set(pool.map(lambda _: c.post("kv/txn", copies), range(128))), {None})
+        self.assertLess(c.peak_mib(), LIMIT_MIB)
 
     def test_groups_that_were_full_one_after_the_other(self):
         c = self.cluster(3, "keyspaces.groups=4")

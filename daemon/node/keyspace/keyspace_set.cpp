@@ -175,7 +175,7 @@ bool keyspace_set::apply_some() {
 
 void keyspace_set::serve(coro::duration budget) {
   queues_.count_memory();
-  queues_.memory().heap().measure(context_.turn.stages.turn());
+  queues_.memory().measure(context_.turn.stages.turn());
   turns_.serve(budget);
 }
 

@@ -8,6 +8,9 @@ namespace quorumd::node {
 namespace {
 
 constexpr std::uint64_t squeeze_steps = 3;
+constexpr std::uint64_t step_bytes_max = std::uint64_t{32} << 20;
+/// A limit whose stores can grow by more has enough margin beyond its heap for the rest.
+constexpr std::uint64_t burst_bytes_max = 2 * step_bytes_max;
 
 std::uint64_t less_or_zero(std::uint64_t bytes, std::uint64_t taken) {
   return bytes - std::min(bytes, taken);
@@ -29,7 +32,6 @@ void heap_pressure::measure(coro::time_point now) {
 }
 
 std::uint64_t heap_pressure::step_bytes() const {
-  constexpr std::uint64_t step_bytes_max = std::uint64_t{32} << 20;
   return std::min(limit_ / 32, step_bytes_max);
 }
 
@@ -42,8 +44,9 @@ heap_pressure::squeeze heap_pressure::next_squeeze(coro::time_point now) {
   const std::uint64_t room = room_;
   squeezes_all_at_ = room < step ? std::min(squeezes_all_at_, now + squeezes_all_after) : coro::time_point::max();
   if (now >= squeezes_all_at_) return squeeze::all;
-  if (room < 2 * step) return squeeze::newcomers;
-  return room < squeeze_steps * step ? squeeze::guests : squeeze::none;
+  const std::uint64_t kept = std::clamp(growth_.load(), 2 * step, burst_bytes_max);
+  if (room < kept) return squeeze::newcomers;
+  return room < kept + step ? squeeze::guests : squeeze::none;
 }
 
 } // namespace quorumd::node

@@ -28,7 +28,9 @@ class heap_pressure {
   void set_limit(std::uint64_t bytes) { limit_ = bytes; }
   [[nodiscard]] std::uint64_t limit() const { return limit_; }
 
-  /// Reads the gauge, unless the last reading is recent. Call it in each turn of a group, and for each new connection.
+  /// The stores may still grow by so much. A leader can send that before it hears of this member's heap.
+  void expect_growth(std::uint64_t bytes) { growth_.store(bytes, std::memory_order_relaxed); }
+  /// Reads the gauge, unless the last reading is recent. Call it for each new connection, too.
   void measure(coro::time_point now);
   /// UINT64_MAX without a limit.
   [[nodiscard]] std::uint64_t room_bytes() const { return room_; }
@@ -37,7 +39,8 @@ class heap_pressure {
   [[nodiscard]] bool is_short() const { return room_ == 0; }
   [[nodiscard]] bool is_exhausted() const { return is_exhausted_; }
 
-  /// Connections yield in these steps before the member is short, because that stops all puts.
+  /// Connections yield in these steps before the member is short, because that stops all puts. The first two steps also
+  /// keep the memory of the expected growth free, because closing connections takes longer than a burst of writes.
   enum class squeeze : std::uint8_t {
     none,
     guests,    ///< connections without a role leave
@@ -54,6 +57,7 @@ class heap_pressure {
 
   heap_gauge* const gauge_;
   std::atomic<std::uint64_t> limit_ = 0;
+  std::atomic<std::uint64_t> growth_ = 0;
   std::atomic<std::uint64_t> room_ = UINT64_MAX;
   std::atomic<squeeze> squeeze_ = squeeze::none;
   std::atomic<bool> is_exhausted_ = false;

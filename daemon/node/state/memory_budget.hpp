@@ -23,6 +23,11 @@ class memory_budget {
 
   [[nodiscard]] heap_pressure& heap() { return heap_; }
   [[nodiscard]] const heap_pressure& heap() const { return heap_; }
+  /// Measures the heap, beside the capacity that the stores may still take. Call it in each turn of a group.
+  void measure(coro::time_point now) {
+    heap_.expect_growth(free_bytes());
+    heap_.measure(now);
+  }
 
   /// History also yields so that the stores stay below this size, whose snapshots fit on this member's volume.
   void set_volume_capacity(std::uint64_t bytes) { volume_capacity_ = bytes; }

@@ -72,6 +72,21 @@ TEST_CASE("memory budget: connections yield in steps, and a short burst closes n
   CHECK(squeeze_at(12) == none);
 }
 
+TEST_CASE("memory budget: new connections leave the memory that the stores may still take") {
+  using enum heap_pressure::squeeze;
+  budget_rig r;
+  r.budget.resized(0, capacity_of(r.limit) - 30 * r.mib);
+  r.budget.measure(r.now);
+  const auto squeeze_at = [&](std::uint64_t room_mib) {
+    r.measure_after(heap_pressure::squeezes_all_after, heap_bytes_max_of(r.limit) - room_mib * r.mib);
+    return r.budget.heap().connection_squeeze();
+  };
+  CHECK(squeeze_at(35) == none);
+  CHECK(squeeze_at(32) == guests);
+  CHECK(squeeze_at(29) == newcomers);
+  CHECK(squeeze_at(6) == newcomers);
+}
+
 TEST_CASE("memory budget: a group forgets its peak only once the peaks of all groups exceed the memory") {
   using enum replay_peak::remedy;
   budget_rig r;
