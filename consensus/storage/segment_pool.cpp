@@ -154,9 +154,10 @@ segment_pool::work segment_pool::choose() const {
       const std::uint64_t kept = std::min<std::uint64_t>(*reserve_, options_.segment_bytes) + freed_bytes();
       const bool competes = !budget_.writers_fit_beside(kept + options_.segment_bytes);
       if (competes && wanted_ && *reserve_ == options_.segment_bytes) return work::use_reserve;
-      const bool yields = competes && budget_.claimed().is_writing && budget_.claimed().frees_log;
-      if (!blocked_ && !yields) return work::create;
-      if (blocked_ && wanted_ && *reserve_ >= options_.segment_bytes) return work::use_reserve;
+      const bool yields = competes && budget_.claimed().is_writing && budget_.claimed().relief == log_relief::soon;
+      const bool lacks_space = blocked_ || keeps_last_segments();
+      if (!lacks_space && !yields) return work::create;
+      if (lacks_space && wanted_ && *reserve_ >= options_.segment_bytes) return work::use_reserve;
     }
   }
   if (has_surplus_segment()) return work::remove;
@@ -172,9 +173,13 @@ segment_pool::work segment_pool::choose() const {
 /// Beyond its budget, the log gets a segment only to free others, or if waiting would not help.
 bool segment_pool::may_prepare() const {
   if (budget_.fits_segment()) return true;
-  const space_claim& c = budget_.claimed();
-  const bool waiting_helps = c.frees_log || (c.awaits_space && budget_.snapshots_fit_beside(options_.segment_bytes));
-  return wanted_ && (!log_waits_ || rolls_granted_ != 0 || !waiting_helps);
+  return wanted_ && (!log_waits_ || rolls_granted_ != 0 || !budget_.expects_relief());
+}
+
+/// A log that fills its volume cannot free any segment, because only the header of a later segment does that.
+bool segment_pool::keeps_last_segments() const {
+  return log_waits_ && rolls_granted_ == 0 && !budget_.fits_segment() &&
+         budget_.takes_last_segments(*reserve_ + prepared_bytes() + freed_bytes());
 }
 
 bool segment_pool::has_surplus_segment() const {
@@ -535,7 +540,8 @@ result<void> segment_pool::look() {
   logged_when_measured_ = logged_;
   publish();
   const space_claim& claimed = budget_.claimed();
-  if (!full_ && budget_.lacks_segment() && !claimed.is_writing && !claimed.frees_log && rolls_granted_ == 0)
+  if (!full_ && budget_.lacks_segment() && !claimed.is_writing && claimed.relief != log_relief::soon &&
+      rolls_granted_ == 0)
     run_out_of_headroom();
   if (!full_ && !blocked_) return {};
   // Try again to prepare a segment if one fits beside the reserve, which is for snapshots. A log that waits has

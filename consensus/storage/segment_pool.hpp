@@ -123,6 +123,7 @@ class segment_pool {
   [[nodiscard]] std::uint64_t reserve_to_keep() const;   // under the mutex
   [[nodiscard]] std::uint64_t free_bytes_wanted() const; // under the mutex
   [[nodiscard]] bool may_prepare() const;                // under the mutex
+  [[nodiscard]] bool keeps_last_segments() const;        // under the mutex
   [[nodiscard]] bool has_surplus_segment() const;        // under the mutex
   void release_blocks(std::uint64_t bytes);              // under the mutex
   void run_out_of_headroom();                            // under the mutex

@@ -11,8 +11,7 @@ bool space_budget::claim(group_id group, const space_claim& c) {
                     "only a snapshot in progress has written a part of its claim");
   const auto [at, is_first] = groups_.try_emplace(group);
   group_claim& own = at->second;
-  const bool has_changed = is_first || own.wants.is_writing != c.is_writing || own.wants.frees_log != c.frees_log ||
-                           own.wants.awaits_space != c.awaits_space;
+  const bool has_changed = is_first || own.wants.is_writing != c.is_writing || own.wants.relief != c.relief;
   if (c.is_writing && !own.wants.is_writing)
     own.paced_bytes =
         std::clamp<std::int64_t>(headroom_bytes() / 4 * 3, 0, static_cast<std::int64_t>(c.snapshot_bytes));
@@ -27,8 +26,8 @@ bool space_budget::claim(group_id group, const space_claim& c) {
     all_.written_bytes += its.written_bytes;
     all_.interval_bytes += its.interval_bytes;
     all_.is_writing |= its.is_writing;
-    all_.frees_log |= its.frees_log;
-    all_.awaits_space |= its.awaits_space;
+    all_.is_follower |= its.is_follower;
+    all_.relief = std::max(all_.relief, its.relief);
     if (!its.is_writing || its.snapshot_bytes == 0) continue;
     writers_bytes_ += its.snapshot_bytes;
     const double rest = 1 - static_cast<double>(its.written_bytes) / static_cast<double>(its.snapshot_bytes);

@@ -24,9 +24,9 @@ class space_budget {
       : segment_bytes_(static_cast<std::int64_t>(o.segment_bytes))
       , reserve_bytes_(static_cast<std::int64_t>(o.reserve_bytes)) {}
 
-  /// Replaces the group's claim. Returns whether a snapshot began or ended, or another flag changed.
+  /// Replaces the group's claim. Returns whether a snapshot began or ended, or the relief changed.
   bool claim(group_id group, const space_claim& c);
-  /// The sum of all claims. A flag is set if any group has set it.
+  /// The sum of all claims, with the strongest relief. A flag is set if any group has set it.
   [[nodiscard]] const space_claim& claimed() const { return all_; }
   [[nodiscard]] bool has_claims() const { return !groups_.empty(); }
 
@@ -42,8 +42,19 @@ class space_budget {
   [[nodiscard]] bool delays_puts() const { return headroom_bytes() <= withheld_; }
   /// Whether the log may have another segment after its current one.
   [[nodiscard]] bool fits_segment() const { return surplus() >= segment_bytes_; }
+  /// Whether the log gets space by waiting for a snapshot.
+  [[nodiscard]] bool expects_relief() const {
+    return all_.relief == log_relief::soon || (all_.relief == log_relief::if_snapshot_fits &&
+                                               snapshots_fit_beside(static_cast<std::uint64_t>(segment_bytes_)));
+  }
   /// Whether the segment does not even fit beside the reserve.
   [[nodiscard]] bool lacks_segment() const { return is_known() && *available_ < reserve_bytes_ + segment_bytes_; }
+  /// Whether a new file would leave a follower fewer than two segments, beside the log's own `kept_bytes`. The log
+  /// needs one to free older segments, and a start may take the other.
+  [[nodiscard]] bool takes_last_segments(std::uint64_t kept_bytes) const {
+    return is_known() && all_.is_follower &&
+           *available_ < static_cast<std::int64_t>(kept_bytes + all_.written_bytes) + 3 * segment_bytes_;
+  }
   /// Whether all next snapshots fit while the log's own files keep `kept_bytes` of the available bytes.
   [[nodiscard]] bool snapshots_fit_beside(std::uint64_t kept_bytes) const;
   /// Likewise, only those in progress.

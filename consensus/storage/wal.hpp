@@ -160,16 +160,23 @@ struct space_status {
   std::string message;            ///< explains the state to the operator; empty while puts are accepted
 };
 
+/// Whether a group will truncate its log, even if no further write becomes durable. The log waits for that instead of
+/// taking the space of the next snapshots. A later value is a stronger promise.
+enum class log_relief : std::uint8_t {
+  none,
+  if_snapshot_fits, ///< the last snapshot has failed, and the next attempt comes after a pause
+  soon,
+};
+
 /// A group's share of the log's volume.
 struct space_claim {
   std::uint64_t snapshot_bytes = 0; ///< about the size of its next snapshot
   std::uint64_t written_bytes = 0;  ///< the part of it that is on the volume already
   std::uint64_t interval_bytes = 0; ///< its log between two snapshots; freed segments of that size are kept for reuse
   bool is_writing = false;          ///< that snapshot is in progress
-  /// The group will soon truncate its log, even if no further write becomes durable. So the log may wait for that.
-  bool frees_log = false;
-  /// It will do so once the snapshot fits, after a failure. So the log must not take space that has come back.
-  bool awaits_space = false;
+  log_relief relief = log_relief::none;
+  /// The group's puts do not stop when this volume is full. So the log keeps the space that it needs to free itself.
+  bool is_follower = false;
 };
 
 /// How far the log is from the space of the next snapshots.
@@ -245,8 +252,9 @@ class wal {
   void submit(write&& w);
   /// Whether less than queued_bytes_max waits for the disk.
   [[nodiscard]] bool has_room() const;
-  /// A durable snapshot covers everything up to mark.index. The group's log may start at `keep_from`, at most
-  /// mark.index + 1. One of the next batches makes this durable. After that, segments that no group needs are recycled.
+  /// A durable snapshot covers everything up to mark.index, here or at a peer that the next start can ask. The group's
+  /// log may start at `keep_from`, at most mark.index + 1. One of the next batches makes this durable. After that,
+  /// segments that no group needs are recycled.
   void truncate_prefix(group_id group, snapshot_mark mark, log_index keep_from);
 
   /// Call it on the group's loop. Reads durable entries from `first` on and checks their checksums. Returns at least

@@ -45,7 +45,7 @@ storage::result<void> recovery_aid::repair_snapshot(const node::snapshot_place& 
   auto fetched = peers.fetch_snapshot(place, at_least, [this](std::uint64_t done, std::uint64_t total) {
     tell_progress("receiving a snapshot", done, total);
   });
-  if (fetched) telemetry::info("snapshot_repaired", "received a snapshot in place of the damaged one");
+  if (fetched) telemetry::info("snapshot_repaired", "received a snapshot in place of the damaged or missing one");
   return fetched;
 }
 

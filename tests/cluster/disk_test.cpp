@@ -373,7 +373,7 @@ TEST_CASE("a member with a damaged snapshot gets another one from the others") {
   words.insert(words.end(), more.begin(), more.end());
 
   c.start(victim);
-  REQUIRE(c.logged_within(victim, "received a snapshot in place of the damaged one", seconds(20)));
+  REQUIRE(c.logged_within(victim, "received a snapshot in place of the damaged or missing one", seconds(20)));
   c.wait_healthy(victim);
   c.check_all_hold(words);
   REQUIRE(eventually([&] { return c.anywhere({"status", "--verify"}).code == 0; }, seconds(10)));

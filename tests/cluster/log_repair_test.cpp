@@ -122,7 +122,7 @@ TEST_CASE("a damaged entry that left the other logs is covered by a snapshot") {
   decay(c, victim);
   c.start(victim);
   REQUIRE(c.logged_within(victim, "no member that is reached gives entry ", seconds(20)));
-  REQUIRE(c.logged_within(victim, "received a snapshot in place of the damaged one", seconds(20)));
+  REQUIRE(c.logged_within(victim, "received a snapshot in place of the damaged or missing one", seconds(20)));
   c.check_all_hold(words);
 }
 

@@ -17,7 +17,7 @@ target_link_libraries(quorumd_sim_etcd PRIVATE quorumd_etcd_messages PkgConfig::
 # Clusters, their faults, and the checks of their protocols.
 quorumd_library(sim_nodes
   SOURCES disk_trials.cpp log_damage.cpp sim_files.cpp sim_disk.cpp process.cpp machine.cpp cluster.cpp committed_changes.cpp edited_file.cpp
-          plan.cpp axes.cpp surroundings.cpp nemesis.cpp member_changes.cpp client_host.cpp keyspaces/group_checker.cpp
+          plan.cpp axes.cpp surroundings.cpp nemesis.cpp member_changes.cpp client_host.cpp snapshot_lender.cpp keyspaces/group_checker.cpp
           raft/raft_checker.cpp raft/raft_member.cpp raft/durable_log.cpp raft/promise_checker.cpp
           hotstuff/agreement_checker.cpp hotstuff/false_batches.cpp
           hotstuff/false_snapshots.cpp hotstuff/hotstuff_checker.cpp hotstuff/hotstuff_plan.cpp hotstuff/liar.cpp

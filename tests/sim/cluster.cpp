@@ -3,6 +3,7 @@
 #include "tests/sim/hotstuff/hotstuff_checker.hpp"
 #include "tests/sim/log_damage.hpp"
 #include "tests/sim/raft/raft_checker.hpp"
+#include "tests/sim/snapshot_lender.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -34,7 +35,9 @@ cluster::cluster(scheduler& s, const plan& p, counters& c, fabric* shared)
     machines_.back()->disk.set_on_named([this, m = machines_.back().get()] {
       if (m->is_damaged) return;
       if (m->disk.failed_syncs() != 0) return; // after a failed sync, the durable content is unknown
-      if (const std::string wrong = trials_.cut_power(m->disk.memory(), m->durable, m->has_damaged_end); !wrong.empty())
+      if (const std::string wrong =
+              trials_.cut_power(m->disk.memory(), m->durable, m->has_damaged_end, m->has_dropped_log);
+          !wrong.empty())
         complain(name_of(m->id) + ": " + wrong);
     });
     if (p.drift_most_per_mille != 0)
@@ -139,17 +142,18 @@ void cluster::boot(machine& m) {
   if (m.is_estranged) m.proc->stop_if_started_before();
   protocol_->starting(m.id);
   for (listener* const l : listeners_) l->starting(m.id, *m.proc);
-  const auto opened = m.proc->open();
+  snapshot_lender lender(*this); // it would hide any other loss of a snapshot
+  const auto opened = m.proc->open(m.has_dropped_log ? &lender : nullptr);
   if (m.now != machine::phase::up) return; // it crashed during recovery
   if (!opened) {
     const storage::error_code code = opened.error().code;
     m.note("cannot open: " + opened.error().message());
-    if (code != storage::error_code::io && code != storage::error_code::no_space)
+    if (code != storage::error_code::io && code != storage::error_code::no_space && !lender.has_failed())
       m.blame("refuses its own files: " + opened.error().message());
     crash(m.id, true, random_.between(coro::duration(10ms), coro::duration(200ms)), "it cannot open");
     return;
   }
-  m.has_damaged_end = false;
+  m.has_damaged_end = m.has_dropped_log = false;
   if (!m.is_estranged) protocol_->started(m.id);
   m.proc->start();
 }

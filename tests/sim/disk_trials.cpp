@@ -1,5 +1,6 @@
 #include "tests/sim/disk_trials.hpp"
 
+#include "consensus/storage/log_reader.hpp"
 #include "consensus/storage/log_seal.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/storage/wal_format.hpp"
@@ -80,13 +81,19 @@ bool keeps_promises(const recovered_group& after, const recovered_group& before)
          std::max(end_of(after), after.lost) >= std::max(end_of(before), before.lost);
 }
 
+/// With `fetches`, a start gets the snapshots that its log lacks from the other members.
 storage::result<recovered_log> recover(memory_files& disk, const storage::wal_options& o, prng p,
-                                       const storage::entry_repair& repair = {}) {
+                                       const storage::entry_repair& repair = {}, bool fetches = false) {
   std::vector<storage::group_snapshot> snapshots;
   for (group_id each = first_group; each <= last_group; each = each.next()) {
     auto newest = storage::newest_snapshot(disk, snapshot_directory, each);
     if (!newest) return newest.error();
-    if (newest->newest) snapshots.push_back({each, newest->newest->info.mark});
+    snapshot_mark mark = newest->newest ? newest->newest->info.mark : snapshot_mark();
+    if (fetches)
+      if (auto log = storage::log_reader::open(disk, wal_directory, {});
+          log && log->recovered(each).start.index > mark.index)
+        mark = log->recovered(each).start;
+    if (mark.index) snapshots.push_back({each, mark});
   }
   sim_entropy random(p);
   bool lost_end = false;
@@ -255,10 +262,11 @@ std::string disk_trials::flip_in_log(const memory_files& disk, bool is_sealed, c
   return where + " was not detected: the log remembers " + text(after->group) + " instead of " + text(before->group);
 }
 
-std::string disk_trials::cut_power(const memory_files& disk, const hard_state& durable, bool is_damaged) {
+std::string disk_trials::cut_power(const memory_files& disk, const hard_state& durable, bool is_damaged,
+                                   bool has_dropped_log) {
   if (cuts_.below(4) != 0) return {};
   const auto later = disk.crashed_copy(cuts_.next());
-  const auto found = recover(*later, options_, cuts_.fork(cuts_.next()));
+  const auto found = recover(*later, options_, cuts_.fork(cuts_.next()), {}, has_dropped_log);
   ++counters_[counter::power_cuts];
   if (!found) return "the disk would be refused after a power cut: " + found.error().message();
   if (found->lost_end && !is_damaged) return "the log would take a power cut for damage";

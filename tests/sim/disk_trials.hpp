@@ -31,7 +31,8 @@ class disk_trials {
 
   /// Cuts the power, so that some unsynced data is lost. The remaining log must be usable and contain at least the
   /// durable term and vote. It must not count as damaged, unless it was. Returns the error, or an empty text.
-  [[nodiscard]] std::string cut_power(const testing::memory_files& disk, const hard_state& durable, bool is_damaged);
+  [[nodiscard]] std::string cut_power(const testing::memory_files& disk, const hard_state& durable, bool is_damaged,
+                                      bool has_dropped_log);
 
  private:
   [[nodiscard]] std::string flip_in_log(const testing::memory_files& disk, bool is_sealed,

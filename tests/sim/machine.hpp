@@ -41,14 +41,15 @@ class machine final : public coro::fatal_hook, public wire::peer_observer, publi
   std::unique_ptr<process> proc;
   std::uint64_t starts = 0;
   phase now = phase::down;
-  bool crashed = false;                     ///< and was not stopped
-  bool outside = false;                     ///< its disk is empty, and it does not start before it joins a cluster
-  bool impostor = false;                    ///< its disk was wiped, and it starts as if nothing had happened
-  bool promoted_by_hand = false;            ///< then it may lag
-  bool is_estranged = false;                ///< it may found another history, so the protocol's checker ignores it
-  bool is_damaged = false;                  ///< bits were flipped on its disk
-  bool has_damaged_end = false;             ///< its log has lost its end, and no start has got past that yet
-  bool must_be_sealed = false;              ///< its last process stopped normally, or had been idle for a second
+  bool crashed = false;          ///< and was not stopped
+  bool outside = false;          ///< its disk is empty, and it does not start before it joins a cluster
+  bool impostor = false;         ///< its disk was wiped, and it starts as if nothing had happened
+  bool promoted_by_hand = false; ///< then it may lag
+  bool is_estranged = false;     ///< it may found another history, so the protocol's checker ignores it
+  bool is_damaged = false;       ///< bits were flipped on its disk
+  bool has_dropped_log = false;  ///< for a snapshot that may not have arrived, and no start has got past that yet
+  bool has_damaged_end = false;  ///< its log has lost its end, and no start has got past that yet
+  bool must_be_sealed = false;   ///< its last process stopped normally, or had been idle for a second
   std::optional<node::introduction> told;   ///< when it joined
   std::optional<edited_file> file;          ///< once it was edited
   const ledger::charter* charter = nullptr; ///< once its operator has supplied a later one

@@ -88,7 +88,7 @@ process::~process() {
   seams_.clock.release(*network_loop_);
 }
 
-storage::result<void> process::open() {
+storage::result<void> process::open(node::peer_repair* repair) {
   node::node_options o;
   o.data_dir = "/data";
   o.self = identity_;
@@ -111,20 +111,22 @@ storage::result<void> process::open() {
   o.hotstuff = charter_;
   if (charter_) o.self.members.clear();
   storage::make_start_room(seams_.disk.files(), o.data_dir, o.wal.start_room_bytes);
-  auto opened = node::node::open(std::move(o), {.group_loop = *group_loop_,
-                                                .network_loop = *network_loop_,
-                                                .clock = seams_.clock.clock_of(id_.value()),
-                                                .network = peers_ != nullptr ? *peers_ : *network_,
-                                                .entropy = entropy_,
-                                                .fatal = seams_.fatal,
-                                                .files = seams_.disk.files(),
-                                                .log_worker = log_worker_,
-                                                .prepare_worker = prepare_worker_,
-                                                .snapshot_worker = snapshot_worker_,
-                                                .observer = seams_.observer,
-                                                .peer_observer = seams_.peers,
-                                                .further_loops = {network_loop_.get()},
-                                                .reports = this});
+  auto opened = node::node::open(std::move(o),
+                                 {.group_loop = *group_loop_,
+                                  .network_loop = *network_loop_,
+                                  .clock = seams_.clock.clock_of(id_.value()),
+                                  .network = peers_ != nullptr ? *peers_ : *network_,
+                                  .entropy = entropy_,
+                                  .fatal = seams_.fatal,
+                                  .files = seams_.disk.files(),
+                                  .log_worker = log_worker_,
+                                  .prepare_worker = prepare_worker_,
+                                  .snapshot_worker = snapshot_worker_,
+                                  .observer = seams_.observer,
+                                  .peer_observer = seams_.peers,
+                                  .further_loops = {network_loop_.get()},
+                                  .reports = this},
+                                 {}, repair);
   if (!opened) return opened.error();
   node_ = std::move(*opened);
   if (routes_) routes_file_.emplace(seams_.disk.files(), "/data", *routes_).load();

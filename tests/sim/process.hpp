@@ -71,7 +71,7 @@ class process final : node::process_reports {
   /// Call it before open().
   void extend(extension& e) { extensions_.push_back(&e); }
   /// Recovers the node. Blocking, as in production.
-  [[nodiscard]] storage::result<void> open();
+  [[nodiscard]] storage::result<void> open(node::peer_repair* repair = nullptr);
   /// Starts the node's work.
   void start();
   /// Stops normally.

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -51,6 +52,11 @@ bool all_accept_puts(world& w) {
   return std::ranges::all_of(w.cluster().members(), [&](node_id id) { return wal_at(w, id).accepting_puts(); });
 }
 
+/// The member has logged and applied everything, and accepts puts.
+bool has_recovered(world& w, node_id id) {
+  return w.caught_up(id) && w.core(id).persisted_index() == w.core(id).commit() && wal_at(w, id).accepting_puts();
+}
+
 } // namespace
 
 TEST_CASE("keys that are rewritten faster than a snapshot is written slow down, and no volume fills") {
@@ -88,6 +94,75 @@ TEST_CASE("a store that outgrows its volume is refused while a snapshot still fi
   REQUIRE(w.until([&] { return w.all_answered() && all_accept_puts(w); }, 30s));
   put_ten(w, 0);
   CHECK(w.failures() == refused);
+}
+
+// The leader knows nothing of the follower's volume, and sends it more than a snapshot's size at a time. The store
+// grows and shrinks in bursts, at times beyond what the volume holds. The follower's log is fast or slow, it crashes,
+// and another program comes and goes.
+TEST_CASE("a follower on a small volume recovers after any sequence of bursts") {
+  constexpr std::uint64_t capacity = 3 * (volume_store_bytes + mebibyte);
+  std::uint64_t ahead = 0;
+  std::uint64_t dropped = 0;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    CAPTURE(seed);
+    std::mt19937_64 random(seed);
+    plan p = small_volumes();
+    p.seed = seed;
+    p.snapshot_worker.per_mib = random() % 2 == 0 ? 5ms : 50ms;
+    p.group.raft.inflight_bytes_max = capacity / 4; // twice the default's share of the smallest volume
+    p.group.snapshots.every_bytes = capacity / 8;
+    p.group.snapshots.trailing_bytes = capacity / 32;
+    world w(p);
+    const node_id small = w.follower();
+    sim_disk& disk = w.cluster().disk(small);
+    const auto set_log_time = [&](coro::duration takes) {
+      if (w.cluster().up(small)) w.cluster().the_process(small).set_log_worker({.least = takes, .most = takes});
+    };
+    for (int step = 0; step != 6; ++step) {
+      disk.set_capacity(random() % 5 == 0 ? disk.used_bytes() : capacity);
+      set_log_time(random() % 3 == 0 ? 200ms : 1ms);
+      const std::size_t keys = random() % 4 == 0 ? 2 * volume_keys : volume_keys;
+      for (std::size_t n = random() % 40; n != 0; --n) put_ten(w, 10 * n, keys);
+      if (step == 5 || random() % 2 == 0) w.add(kv::delete_range{.key = "k", .range_end = "l"});
+      w.submit();
+      w.go_on(300ms);
+      if (random() % 4 == 0) w.cluster().crash(small, false, 100ms, "the test");
+    }
+    disk.set_capacity(capacity);
+    set_log_time(1ms);
+    for (std::size_t n = 0; n != 2 * volume_keys; n += 10) { // the leader's last snapshot has the usual size
+      put_ten(w, n);
+      w.go_on(100ms);
+    }
+    CHECK(w.until([&] { return has_recovered(w, small); }, 60s));
+    ahead += w.counts()[counter::snapshots_ahead];
+    dropped += w.counts()[counter::logs_dropped];
+  }
+  CHECK(ahead != 0);
+  CHECK(dropped != 0);
+}
+
+TEST_CASE("a follower that crashes after it has dropped its log for a snapshot fetches one at its start") {
+  plan p = small_volumes();
+  p.group.snapshots.every_bytes = volume_store_bytes * 5;
+  p.group.snapshots.trailing_entries = 0;
+  p.snapshot_worker.per_mib = 5ms;
+  world w(p);
+  const node_id small = w.follower();
+  for (std::size_t n = 0; n != 4 * volume_keys; n += 10) put_ten(w, n);
+  REQUIRE(w.until([&] { return has_recovered(w, small); }, 10s));
+  w.cluster().crash(small, false, 10'000h, "the test");
+  for (std::size_t n = 0; n != 2 * volume_keys; n += 10) put_ten(w, n);
+  sim_disk& disk = w.cluster().disk(small);
+  disk.set_capacity(disk.used_bytes() + volume_store_bytes / 2);
+  w.cluster().come_back(small);
+  REQUIRE(w.until([&] { return w.counts()[counter::logs_dropped] != 0; }, 20s));
+  w.cluster().the_process(small).set_snapshot_worker({.per_mib = 100s});
+  w.go_on(1s);
+  REQUIRE(w.core(small).first_index() > log_index(volume_keys));
+  REQUIRE(files_of(w, small, ".snap").empty());
+  w.cluster().crash(small, false, 100ms, "the test");
+  CHECK(w.until([&] { return w.counts()[counter::restarts] >= 2 && has_recovered(w, small); }, 20s));
 }
 
 // An earlier version, or another program, has filled the volume.

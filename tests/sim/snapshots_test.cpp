@@ -186,34 +186,6 @@ TEST_CASE("a node that stops while it checks a snapshot continues after its rest
   CHECK(w.counts()[counter::snapshots_installed] == 1);
 }
 
-// The follower applies entries that its slow log has yet to write, and they do not fit beside its snapshot. The leader
-// knows nothing of that volume.
-TEST_CASE("a follower's lagging log never takes the space of its snapshot") {
-  for (const std::size_t spare_mebibytes : {11U, 12U, 14U, 17U}) {
-    CAPTURE(spare_mebibytes);
-    plan p = slow_snapshots();
-    p.snapshot_worker.per_mib = 50ms;
-    world w(p);
-    const node_id full = w.follower();
-    node::keyspace& keys = w.cluster().the_node(full).the_keyspace();
-    w.write(30);
-    w.go_on(1s);
-    w.cluster().the_process(full).set_log_worker({.least = 500ms, .most = 500ms});
-    sim_disk& disk = w.cluster().disk(full);
-    disk.set_capacity(disk.used_bytes() + spare_mebibytes * mebibyte);
-    const std::string value(mebibyte / 4, 'v');
-    for (int round = 0; round != 200; ++round) { // the state keeps its size
-      w.add(kv::put{.key = "key0", .value = value, .lease = {}});
-      w.add(kv::compact{w.cluster().the_node(w.cluster().leader()).the_keyspace().store().current()});
-      w.submit();
-      w.go_on(100ms);
-    }
-    CHECK(w.until([&] { return w.caught_up(full) && w.core(full).persisted_index() == w.core(full).commit(); }, 200s));
-    CHECK(w.until([&] { return keys.cluster().own_status().accepting; }, 60s));
-    CHECK(w.counts()[counter::snapshots_ahead] != 0);
-  }
-}
-
 TEST_CASE("a member that crashes with a snapshot ahead of its log starts after that snapshot") {
   plan p = slow_snapshots();
   p.snapshot_worker.per_mib = 5ms;

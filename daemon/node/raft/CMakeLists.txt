@@ -4,7 +4,7 @@ quorumd_library(node_raft
           members/lagging_members.cpp members/member_tracker.cpp peer_dispatcher.cpp raft_cluster.cpp raft_ordering.cpp
           snapshots/installed_followers.cpp snapshots/keyspace_eraser.cpp snapshots/snapshot_delegation.cpp
           snapshots/snapshot_installer.cpp snapshots/snapshot_sender.cpp snapshots/snapshot_service.cpp
-          snapshots/snapshot_schedule.cpp spare_follower.cpp snapshots/log_shipper.cpp writes/time_stamps.cpp
+          snapshots/snapshot_schedule.cpp spare_follower.cpp snapshots/log_shipper.cpp snapshots/replaced_log.cpp writes/time_stamps.cpp
           snapshots/tenant_backups.cpp
           snapshots/snapshot_taker.cpp timing/lateness_history.cpp timing/margin_policy.cpp
           timing/patience_controller.cpp timing/timing_estimator.cpp timing/timing_service.cpp

@@ -421,7 +421,7 @@ TEST_CASE("the log waits for a snapshot that will free it, instead of taking its
   auto log = start_watched(disk, o);
   const std::uint64_t snapshot_bytes = 5 * o.segment_bytes;
   disk.set_capacity(disk.used_bytes() + snapshot_bytes + 6 * o.segment_bytes);
-  (*log)->claim_space(g1, {.snapshot_bytes = snapshot_bytes, .is_writing = true, .frees_log = true});
+  (*log)->claim_space(g1, {.snapshot_bytes = snapshot_bytes, .is_writing = true, .relief = log_relief::soon});
   log->pump();
   std::uint64_t n = 0;
   while (n < 100 && log->done.persisted[g1] == raft::write_number(n)) put(*log, ++n);
@@ -445,10 +445,10 @@ TEST_CASE("the log waits for a snapshot that will free it, instead of taking its
     CHECK((*log)->stats().times_full == 0);
   }
   SUBCASE("the snapshot has failed for space that is back, so the log waits until that is gone again") {
-    (*log)->claim_space(g1, {.snapshot_bytes = snapshot_bytes, .awaits_space = true});
+    (*log)->claim_space(g1, {.snapshot_bytes = snapshot_bytes, .relief = log_relief::if_snapshot_fits});
     second(*log);
     CHECK(log->done.persisted[g1] == raft::write_number(n - 1));
-    (*log)->claim_space(g1, {.snapshot_bytes = 10 * snapshot_bytes, .awaits_space = true});
+    (*log)->claim_space(g1, {.snapshot_bytes = 10 * snapshot_bytes, .relief = log_relief::if_snapshot_fits});
     second(*log);
   }
   SUBCASE("the snapshot fails, and votes must not wait for ever") {
@@ -490,8 +490,8 @@ TEST_CASE("puts do not wait for ever while one snapshot after another frees no h
   auto log = start_watched(disk, o);
   disk.set_capacity(disk.used_bytes() + 5 * o.segment_bytes);
   for (int i = 0; i < 6; ++i) {
-    (*log)->claim_space(g1, {.snapshot_bytes = 5 * o.segment_bytes, .frees_log = true});
-    (*log)->claim_space(g1, {.snapshot_bytes = 5 * o.segment_bytes, .is_writing = true, .frees_log = true});
+    (*log)->claim_space(g1, {.snapshot_bytes = 5 * o.segment_bytes, .relief = log_relief::soon});
+    (*log)->claim_space(g1, {.snapshot_bytes = 5 * o.segment_bytes, .is_writing = true, .relief = log_relief::soon});
     second(*log);
   }
   CHECK_FALSE((*log)->accepting_puts());
@@ -531,7 +531,7 @@ TEST_CASE("one further segment is enough to free a log that waits for it") {
   const wal_options o = small_options();
   auto log = start_watched(disk, o);
   disk.set_capacity(disk.used_bytes() + 4 * o.segment_bytes + block_bytes);
-  (*log)->claim_space(g1, {.snapshot_bytes = 1, .is_writing = true, .frees_log = true});
+  (*log)->claim_space(g1, {.snapshot_bytes = 1, .is_writing = true, .relief = log_relief::soon});
   log->pump();
   std::uint64_t n = 0;
   while (n < 100 && log->done.persisted[g1] == raft::write_number(n)) put(*log, ++n);

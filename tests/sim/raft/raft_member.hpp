@@ -74,13 +74,19 @@ class raft_member final : public node::observer {
     group_changed(in, what);
     if (what.starts_with("this member is corrupt")) corrupt(what);
     if (what.find("has lost log entries") != std::string::npos) ordering_trouble(what);
+    if (what.starts_with("a snapshot failed")) snapshot_failed(what);
   }
   void ordering_trouble(const std::string& what) override {
     if (!cluster_.has_damaged_an_end()) cluster_.complain(name_of(id) + " reports: " + what);
   }
   void log_end_lost(const std::string& what) override;
   void patience_changed(std::chrono::microseconds before, const client::timing_report& t) override;
-  void snapshot_failed(const std::string& why) override { host.note("snapshot failed: " + why); }
+  void snapshot_failed(const std::string& why) override {
+    host.note("snapshot failed: " + why);
+    if (why.find("drops its log") == std::string::npos) return;
+    host.has_dropped_log = true;
+    ++counters_[counter::logs_dropped];
+  }
   void snapshot_sending(node_id to, log_index index) override;
   void snapshot_send_ended(node_id to, log_index, const std::string& why) override;
   void snapshot_ordered(node_id by, node_id to, log_index at_least) override;

@@ -96,7 +96,7 @@ coro::task<void> snapshot_installer::receive(arrived a) {
   if (!transfer_ || transfer_->from != a.from || transfer_->number != c.transfer || transfer_->file->mark() != c.mark) {
     auto begun = co_await begin(a.from, c);
     if (!begun) {
-      refuse(a.from, c.transfer, begun.error());
+      co_await refuse(a.from, c, begun.error());
       co_return;
     }
   }
@@ -133,7 +133,7 @@ coro::task<void> snapshot_installer::receive(arrived a) {
     distrusts_ = true;
     unfinished_ = log_index();
   }
-  refuse(a.from, c.transfer, went_well.error());
+  co_await refuse(a.from, c, went_well.error());
 }
 
 coro::task<storage::result<void>> snapshot_installer::begin(node_id from, wire::snapshot_chunk c) {
@@ -217,7 +217,14 @@ coro::task<storage::result<void>> snapshot_installer::copy_known(const wire::sna
 /// Hands the snapshot to the core, unless the log catches up meanwhile.
 coro::task<storage::result<void>> snapshot_installer::finish(quorumd::term term, node_id leader) {
   snapshot_transfer& file = *transfer_->file; // only the caller ends the transfer
-  auto seal = [&file] { return file.seal(); };
+  // A log that waits for space needs a segment to record the snapshot.
+  const storage::wal& log = context_.outside.wal;
+  auto seal = [&file, place = context_.outside.snapshots,
+               needed = log.waits_for_room() ? log.budget().segment_bytes : 0]() -> storage::result<void> {
+    if (const auto free = place.files.free_bytes(place.directory); free && *free < needed)
+      return file.fail({storage::error_code::no_space, place.directory, "the snapshot leaves no space for the log"});
+    return file.seal();
+  };
   auto sealed = co_await context_.on_worker(std::move(seal));
   if (!sealed) co_return sealed;
   const auto verifier = context_.leftovers().shared(std::make_unique<checksum_verifier>(context_.options.store));
@@ -290,6 +297,7 @@ void snapshot_installer::installed(log_index index) {
 void snapshot_installer::install(std::uint64_t write_number, const snapshot_mark& mark) {
   QUORUMD_INVARIANT(prepared_ && prepared_->mark == mark, "the core installs only the snapshot that was received");
   prepared_->write_number = write_number;
+  replaced_.installing(mark);
 }
 
 std::optional<applier::state> snapshot_installer::take_installed(std::uint64_t persisted_number) {
@@ -305,13 +313,14 @@ void snapshot_installer::drop_unwanted() {
   taken_.set();
 }
 
-void snapshot_installer::refuse(node_id from, std::uint64_t number, const storage::error& e) {
+coro::task<void> snapshot_installer::refuse(node_id from, const wire::snapshot_chunk& c, storage::error e) {
   if (e.code == storage::error_code::no_space) context_.outside.wal.report_no_space(e);
   const std::string why = "receiving from " + context_.state.members().roster().name_of(from) + ": " + e.message();
   // This version can never catch up.
   if (e.code == storage::error_code::version) context_.fatal.fatal(coro::fatal_cause::version, why);
   if (e.code != storage::error_code::stopped) context_.observer.snapshot_failed(why);
-  credit(from, number, 0, wire::snapshot_status::refused, e.message());
+  credit(from, c.transfer, 0, wire::snapshot_status::refused, e.message());
+  if (e.code == storage::error_code::no_space) co_await replaced_.make_way(c.mark.index, c.total_bytes);
 }
 
 void snapshot_installer::credit(node_id to, std::uint64_t number, std::uint64_t offset, wire::snapshot_status status,

@@ -3,6 +3,7 @@
 #include "coro/event.hpp"
 #include "coro/task.hpp"
 #include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/snapshots/replaced_log.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 #include "daemon/node/state/snapshots/snapshot_transfer.hpp"
 
@@ -19,9 +20,10 @@ namespace quorumd::node {
 /// whole state is loaded only then, and replaces the outline. Belongs to the group's loop.
 class snapshot_installer {
  public:
-  snapshot_installer(const raft_context& context, snapshot_pace& pace)
+  snapshot_installer(const raft_context& context, snapshot_pace& pace, replaced_log& replaced)
       : context_(context)
       , pace_(pace)
+      , replaced_(replaced)
       , came_(context.loop)
       , taken_(context.loop) {}
 
@@ -76,16 +78,17 @@ class snapshot_installer {
   [[nodiscard]] coro::task<void> offer_stock();
   // References: the caller awaits in the same statement.
   [[nodiscard]] coro::task<storage::result<void>> copy_known(const wire::snapshot_chunk& c);
+  [[nodiscard]] coro::task<void> refuse(node_id from, const wire::snapshot_chunk& c, storage::error e);
   [[nodiscard]] coro::task<void> remove_useless();
   [[nodiscard]] bool has_useless() const {
     return installed_ || (unfinished_ && unfinished_ <= context_.core.commit());
   }
   [[nodiscard]] bool passed(const snapshot_mark& mark) const { return mark.index <= context_.core.commit(); }
-  void refuse(node_id from, std::uint64_t number, const storage::error& e);
   void credit(node_id to, std::uint64_t number, std::uint64_t offset, wire::snapshot_status status, std::string text);
 
   const raft_context& context_;
   snapshot_pace& pace_;
+  replaced_log& replaced_;
   coro::event came_;
   coro::event taken_; ///< prepared_ is gone
   std::deque<arrived> arrived_;

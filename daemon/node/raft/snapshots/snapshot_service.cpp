@@ -11,7 +11,7 @@ snapshot_service::snapshot_service(const raft_context& c, const std::vector<node
     , installed_(c, taker_)
     , sender_(c, witnesses, taker_, installed_)
     , delegation_(c, sender_, installed_)
-    , installer_(c, taker_.pace())
+    , installer_(c, taker_.pace(), replaced_)
     , eraser_(c, taker_)
     , copies_(c, c.outside.snapshots, c.outside.snapshot_worker, c.machine.queues(), taker_.pace(), taker_) {}
 
@@ -22,6 +22,7 @@ void snapshot_service::start() {
 
 void snapshot_service::replace(applier::state received) {
   taker_.forget(received.store->applied());
+  replaced_.installed();
   backups_.release_stores();
   context_.tasks.spawn(
       disposal::free(&context_.loop, &context_.outside.snapshot_worker,
@@ -62,6 +63,7 @@ void snapshot_service::maintain() {
   installed_.maintain();
   installer_.maintain();
   taker_.maintain();
+  replaced_.maintain();
   eraser_.maintain();
   copies_.maintain();
   backups_.maintain();

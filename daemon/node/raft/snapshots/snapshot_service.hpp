@@ -5,6 +5,7 @@
 #include "daemon/node/raft/snapshots/installed_followers.hpp"
 #include "daemon/node/raft/snapshots/keyspace_eraser.hpp"
 #include "daemon/node/raft/snapshots/log_shipper.hpp"
+#include "daemon/node/raft/snapshots/replaced_log.hpp"
 #include "daemon/node/raft/snapshots/snapshot_delegation.hpp"
 #include "daemon/node/raft/snapshots/snapshot_installer.hpp"
 #include "daemon/node/raft/snapshots/snapshot_sender.hpp"
@@ -65,6 +66,7 @@ class snapshot_service final : private snapshot_holders {
   installed_followers installed_;
   snapshot_sender sender_;
   snapshot_delegation delegation_;
+  replaced_log replaced_{context_, taker_};
   snapshot_installer installer_;
   keyspace_eraser eraser_;
   snapshot_copies copies_;

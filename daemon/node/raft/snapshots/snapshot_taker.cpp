@@ -40,13 +40,17 @@ std::uint64_t snapshot_taker::expected_bytes() const {
 }
 
 /// The log may wait while this holds, so each case must end without it.
-bool snapshot_taker::frees_log() const {
-  if (taking_) return true;
-  if (!context_.admitted.corrupt().empty()) return false;
-  const coro::duration pause = not_before_ - context_.loop.now();
-  if (too_early() && (pause <= coro::duration() || pause > quick_retry)) return false;
+bool snapshot_taker::would_free_log() const {
+  if (!context_.admitted.corrupt().empty() || !has_whole_state()) return false;
   const bool replays = context_.core.commit() > applied_ && context_.loop.now() - applied_at_ < stuck_limit;
   return replays || schedule_.would_free_segment();
+}
+
+storage::log_relief snapshot_taker::relief() const {
+  if (taking_) return storage::log_relief::soon;
+  if (!would_free_log()) return storage::log_relief::none;
+  const bool pauses = too_early() && not_before_ - context_.loop.now() > quick_retry;
+  return pauses ? storage::log_relief::if_snapshot_fits : storage::log_relief::soon;
 }
 
 bool snapshot_taker::is_due_by_space() const {
@@ -54,10 +58,9 @@ bool snapshot_taker::is_due_by_space() const {
 }
 
 void snapshot_taker::claim_space() {
-  storage::space_claim c = holders_.receiving().value_or(storage::space_claim{.frees_log = frees_log()});
+  storage::space_claim c = holders_.receiving().value_or(storage::space_claim{.relief = relief()});
   c.snapshot_bytes += is_writing_ || !c.is_writing ? std::max(expected_bytes(), written_bytes_) : 0;
-  c.awaits_space = !c.is_writing && !c.frees_log && found_no_room_ != 0 && !taking_ &&
-                   context_.admitted.corrupt().empty() && schedule_.would_free_segment();
+  c.is_follower = !context_.leads();
   c.written_bytes += written_bytes_;
   c.interval_bytes = schedule_.long_interval_bytes();
   c.is_writing |= is_writing_;
@@ -193,6 +196,7 @@ void snapshot_taker::forget(log_index installed) {
   peak_.clear();
   newest_ = {};
   is_ahead_ = false;
+  not_before_ = {};
 }
 
 void snapshot_taker::give_up(std::string why) {
@@ -209,7 +213,7 @@ coro::task<void> snapshot_taker::run() {
   for (;;) {
     co_await due_.wait();
     due_.consume(); // it may have been set twice
-    if (!context_.admitted.corrupt().empty() || context_.state.is_loading()) continue;
+    if (!context_.admitted.corrupt().empty() || !has_whole_state()) continue;
     taking_ = true;
     forgotten_ = false;
     given_up_.clear();
@@ -227,6 +231,7 @@ coro::task<void> snapshot_taker::run() {
     newest_ = mark_;
     is_ahead_ = false;
     found_no_room_ = 0;
+    not_before_ = {};
     restarted_ = false;
     last_failure_.clear();
     if (given_up_.empty()) shorten_log(); // otherwise the state turned out to be corrupt meanwhile
@@ -323,23 +328,36 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
   co_return storage::result<void>();
 }
 
-/// Whether the keys or the members are unknown yet, or the last one failed a moment ago. If the state has shrunk to
-/// half since, there may be room now.
+/// A node that joined knows the members only from that index on. A log that begins after the state has a new snapshot.
+bool snapshot_taker::has_whole_state() const {
+  const log_index reached = context_.machine.queues().reached();
+  return !context_.state.is_loading() && reached >= context_.options.raft.joined_at &&
+         reached.next() >= context_.core.first_index();
+}
+
+/// Whether the keys or the members are unknown yet, or the last one failed a moment ago. There may be room sooner: if
+/// the state has shrunk to half, or if another program has returned its space, which the log would take otherwise.
 bool snapshot_taker::too_early() const {
-  if (context_.state.is_loading()) return true;
-  // A node that joined knows the members only from that index on.
-  if (context_.machine.queues().reached() < context_.options.raft.joined_at) return true;
-  return context_.loop.now() < not_before_ && context_.machine.queues().stored_bytes() >= found_no_room_ / 2;
+  if (!has_whole_state()) return true;
+  const coro::time_point now = context_.loop.now();
+  if (now >= not_before_) return false;
+  if (found_no_room_ == 0) return true;
+  const bool has_shrunk = context_.machine.queues().stored_bytes() < found_no_room_ / 2;
+  return !has_shrunk && (now < failed_at_ + quick_retry || !context_.outside.wal.accepting_puts());
 }
 
 void snapshot_taker::failed(const storage::error& e) {
   // The log releases all that it can now, and waits for one more attempt. Otherwise a follower's log would take that.
   const bool is_first = e.code == storage::error_code::no_space && found_no_room_ == 0;
-  not_before_ = context_.loop.now() + (is_first ? coro::duration(quick_retry) : policy_.retry_after);
+  failed_at_ = context_.loop.now();
+  not_before_ = failed_at_ + (is_first ? coro::duration(quick_retry) : policy_.retry_after);
   found_no_room_ = e.code == storage::error_code::no_space ? context_.machine.queues().stored_bytes() + 1 : 0;
   last_failure_ = e.message();
   context_.observer.snapshot_failed(last_failure_);
-  if (e.code == storage::error_code::no_space) context_.outside.wal.report_no_space(e);
+  if (e.code != storage::error_code::no_space) return;
+  // If the estimate was too low, the volume must not seem to have room for the next attempt.
+  excess_bytes_ = std::max(excess_bytes_, written_bytes_ - std::min(written_bytes_, stored_bytes_));
+  context_.outside.wal.report_no_space(e);
 }
 
 } // namespace quorumd::node

@@ -69,7 +69,7 @@ class snapshot_taker final : public snapshot_producer {
   void log_persisted() {
     if (is_ahead_) shorten_log();
   }
-  /// A snapshot of that index replaces the state: gives up the one that is being taken.
+  /// The snapshots up to that index are replaced or removed: gives up the one that is being taken.
   void forget(log_index installed);
   /// The state is corrupt: gives up the snapshot that is being taken. The log keeps its entries.
   void give_up(std::string why);
@@ -91,7 +91,8 @@ class snapshot_taker final : public snapshot_producer {
   void lower_peak();
   void count_deleted(std::uint64_t bytes);
   [[nodiscard]] std::uint64_t expected_bytes() const;
-  [[nodiscard]] bool frees_log() const;
+  [[nodiscard]] bool would_free_log() const;
+  [[nodiscard]] storage::log_relief relief() const;
   [[nodiscard]] bool is_due_by_space() const;
   void claim_space();
   void adopt_recovered();
@@ -103,6 +104,7 @@ class snapshot_taker final : public snapshot_producer {
   void shorten_log();
   [[nodiscard]] log_index keep_from() const;
   void failed(const storage::error& e);
+  [[nodiscard]] bool has_whole_state() const;
   [[nodiscard]] bool too_early() const;
 
   const snapshot_policy policy_;
@@ -116,12 +118,13 @@ class snapshot_taker final : public snapshot_producer {
   snapshot_mark mark_;              ///< the current snapshot's
   snapshot_mark newest_;            ///< the last one since the start, unless one was installed since
   log_index shortened_to_;          ///< the last new beginning of the log
-  bool is_ahead_ = false;           ///< of the durable log, when that was last shortened
+  bool is_ahead_ = false;           ///< the log was last shortened before it had reached that snapshot
   bool kept_for_transfers_ = false; ///< the log may be shortened when the transfers end
   log_index unwanted_;              ///< the entries up to here do not trail a snapshot
   log_index unpinned_;              ///< the entries up to here do not even stay for a transfer or an archiver
   snapshot_schedule schedule_;
   replay_peak peak_;
+  coro::time_point failed_at_;      ///< the last failure
   coro::time_point not_before_;     ///< after a failure
   coro::time_point taken_at_;       ///< the last snapshot
   coro::time_point rests_until_;    ///< after a snapshot on a full volume: only a lack of headroom causes another

@@ -48,8 +48,10 @@ storage::result<recovered_node> node_recovery::run(const recovery_progress& prog
   out_.self = configured();
   if (auto opened = open_directory(); !opened) return opened.error();
   auto initial = recover_data(progress, repair);
-  if (!initial && initial.error().code == storage::error_code::corrupt && !damaged_.empty())
-    initial = recover_with_snapshot(initial.error(), progress, repair);
+  if (!initial && initial.error().code == storage::error_code::corrupt) {
+    note_missing_snapshots(progress.log);
+    if (!damaged_.empty()) initial = recover_with_snapshot(initial.error(), progress, repair);
+  }
   if (!initial) return initial.error();
   out_.state.members.begin_with(out_.first);
   if (auto settled = settle_members(*initial); !settled) return settled.error();
@@ -159,6 +161,17 @@ storage::result<void> node_recovery::check_beginning() const {
                             ": start once with the cluster.members that it began with, in the place of cluster.join");
 }
 
+/// A follower may have dropped its log for a snapshot that had not arrived when it ended; see replaced_log.
+void node_recovery::note_missing_snapshots(const storage::recovery_progress& progress) {
+  auto log = storage::log_reader::open(seams_.files, out_.directory->wal_directory(), progress);
+  if (!log) return;
+  for (std::uint64_t n = 1; n <= wire::groups_max; ++n) {
+    const group_id group(n);
+    if (const storage::recovered_group& its = log->recovered(group); its.start.index > covered_[group])
+      damaged_[group] = std::max({damaged_[group], its.start.index, its.snapshot.index});
+  }
+}
+
 /// Tries again with a snapshot of the other members. Without others, the error is `why`.
 node_recovery::start node_recovery::recover_with_snapshot(storage::error why, const recovery_progress& progress,
                                                           peer_repair* repair) {
@@ -249,6 +262,7 @@ node_recovery::recover_snapshots(const storage::recovery_progress& progress) {
   if (!groups) return groups.error();
   damaged_snapshots_.clear();
   damaged_.clear();
+  covered_.clear();
   out_.state.store = std::make_unique<kv::store>(options_.store);
   std::vector<storage::group_snapshot> snapshots;
   for (const group_id group : *groups) {
@@ -282,6 +296,9 @@ node_recovery::recover_snapshot(group_id group, applier::state& into, const stor
   if (!found->newest) return std::nullopt;
   if (!built) return built.error();
   into = std::move(*built);
+  covered_[group] = found->newest->info.mark.index;
+  // A crash may have left an older one, whose space the log or the next snapshot needs. That one retries a failure.
+  (void)storage::remove_snapshots_below(seams_.files, out_.directory->snapshot_directory(), group, covered_[group]);
   return storage::group_snapshot{.group = group, .mark = found->newest->info.mark};
 }
 

@@ -105,6 +105,7 @@ class node_recovery {
   [[nodiscard]] storage::result<void> settle_members(raft::initial_state& recovered);
   [[nodiscard]] storage::result<void> check_beginning() const;
   [[nodiscard]] start recover_data(const recovery_progress& progress, peer_repair* repair);
+  void note_missing_snapshots(const storage::recovery_progress& progress);
   [[nodiscard]] start recover_with_snapshot(storage::error why, const recovery_progress& progress, peer_repair* repair);
   [[nodiscard]] storage::result<std::optional<storage::group_snapshot>>
   recover_snapshot(group_id group, applier::state& into, const storage::recovery_progress& progress);
@@ -125,8 +126,10 @@ class node_recovery {
   recovered_node out_;
   std::vector<storage::error> damaged_snapshots_; ///< that the recovery skipped
   std::vector<roster> damaged_rosters_;           ///< from those of the first group whose beginning is readable
-  /// For each group: the index of the newest of them, or of an entry that no member has.
+  /// For each group: the index of the newest of them, of an entry that no member has, or of the log's start if no
+  /// snapshot covers that.
   std::map<group_id, log_index> damaged_;
+  std::map<group_id, log_index> covered_; ///< the index of each group's whole snapshot
 };
 
 } // namespace quorumd::node

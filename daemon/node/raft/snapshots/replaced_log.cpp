@@ -1,0 +1,85 @@
+#include "daemon/node/raft/snapshots/replaced_log.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumd::node {
+namespace {
+
+std::uint64_t snapshot_bytes_at(const snapshot_place& place) {
+  const auto newest = storage::open_newest_snapshot(place.files, place.directory, place.group);
+  return newest ? (*newest)->bytes() : 0;
+}
+
+} // namespace
+
+/// A corrupt or diverged member keeps its files, and a witness has next to nothing to drop.
+bool replaced_log::is_replaced_by(log_index offered) const {
+  return offered > context_.core.last_index() && !published_ && !context_.state.is_loading() &&
+         !context_.options.raft.witness && context_.admitted.corrupt().empty() && !context_.core.has_withdrawn();
+}
+
+coro::task<void> replaced_log::make_way(log_index offered, std::uint64_t bytes) {
+  auto measure = [place = context_.outside.snapshots] {
+    const storage::result<std::uint64_t> free = place.files.free_bytes(place.directory);
+    return std::pair(free ? *free : 0, snapshot_bytes_at(place));
+  };
+  const auto [free_bytes, own_bytes] = co_await context_.on_worker(std::move(measure));
+  if (!is_replaced_by(offered)) co_return;
+  // The log frees its old segments by beginning a new one, and keeps up to two.
+  const std::uint64_t segment_bytes = context_.outside.wal.budget().segment_bytes;
+  const std::uint64_t log_bytes = context_.outside.wal.stats().disk_bytes;
+  const auto suffices = [&](std::uint64_t space) {
+    return space >= segment_bytes && space + log_bytes >= bytes + 2 * segment_bytes;
+  };
+  // If another program has the space, the member would only be without a snapshot for long.
+  if (!suffices(free_bytes + own_bytes)) co_return;
+
+  const log_index reached = context_.machine.queues().reached();
+  taker_.forget(reached);
+  if (!std::exchange(lacks_snapshot_, true))
+    context_.observer.snapshot_failed("this member drops its log to make room for the snapshot that replaces it");
+  drop_log();
+  if (!suffices(free_bytes)) co_await remove_snapshots_below(reached.next());
+}
+
+coro::task<void> replaced_log::remove_snapshots_below(log_index keep) {
+  auto remove = [place = context_.outside.snapshots, keep] {
+    return storage::remove_snapshots_below(place.files, place.directory, place.group, keep);
+  };
+  const auto removed = co_await context_.on_worker(std::move(remove));
+  if (!removed) context_.observer.snapshot_failed("an old snapshot stays: " + removed.error().message());
+}
+
+void replaced_log::drop_log() {
+  raft::core& core = context_.core;
+  const log_index through = std::min(context_.machine.queues().applied(), core.persisted_index());
+  if (through.next() < core.first_index() || !through) return;
+  const snapshot_mark mark{.index = through, .term = core.term_at(through), .members = core.members_at(through)};
+  context_.outside.wal.truncate_prefix(context_.group(), mark, through.next());
+  core.applied(through); // the core may hear of that only at the end of the turn
+  core.compacted(mark, through.next());
+}
+
+void replaced_log::installed() {
+  lacks_snapshot_ = has_removed_ = false;
+  published_.reset();
+}
+
+/// A start would install the published snapshot, so nothing before it is needed.
+void replaced_log::free_before(const snapshot_mark& published) {
+  const log_index keep_from = std::min(context_.core.persisted_index(), published.index).next();
+  context_.outside.wal.truncate_prefix(context_.group(), published, keep_from);
+  if (!std::exchange(has_removed_, true)) context_.tasks.spawn(remove_snapshots_below(published.index));
+}
+
+void replaced_log::maintain() {
+  if (published_) {
+    if (context_.outside.wal.budget().is_exhausted || context_.outside.wal.delays_puts()) free_before(*published_);
+    return;
+  }
+  if (taker_.newest()) lacks_snapshot_ = false;
+  if (lacks_snapshot_) taker_.take_now(); // the sender may not return
+}
+
+} // namespace quorumd::node

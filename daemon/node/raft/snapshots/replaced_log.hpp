@@ -1,0 +1,46 @@
+#pragma once
+
+#include "coro/task.hpp"
+#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/snapshots/snapshot_taker.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace quorumd::node {
+
+/// Drops a follower's log, and if need be its snapshot, when they take the space of the snapshot that replaces them.
+/// The member would be stuck for ever otherwise.
+///
+/// Until a snapshot is published, the state is only in this member's memory. That loses no write: the offered snapshot
+/// is beyond this log, so a majority without this member has every committed entry of it. The log keeps its end, so the
+/// member votes as before. A start fetches the snapshot that it lacks. Belongs to the group's loop.
+class replaced_log {
+ public:
+  replaced_log(const raft_context& context, snapshot_taker& taker)
+      : context_(context)
+      , taker_(taker) {}
+
+  /// A peer's snapshot of that index and size has met a full volume.
+  [[nodiscard]] coro::task<void> make_way(log_index offered, std::uint64_t bytes);
+  /// The snapshot is published. The log records it after the entries in its queue, and they may need space too.
+  void installing(const snapshot_mark& mark) { published_ = mark; }
+  /// It has replaced the state.
+  void installed();
+  /// Called a few times a second.
+  void maintain();
+
+ private:
+  [[nodiscard]] bool is_replaced_by(log_index offered) const;
+  void drop_log();
+  void free_before(const snapshot_mark& published);
+  [[nodiscard]] coro::task<void> remove_snapshots_below(log_index keep);
+
+  const raft_context& context_;
+  snapshot_taker& taker_;
+  bool lacks_snapshot_ = false;
+  std::optional<snapshot_mark> published_;
+  bool has_removed_ = false; ///< the snapshots before the published one
+};
+
+} // namespace quorumd::node
