@@ -406,11 +406,13 @@ TEST_CASE("lists: a client that reads nothing gets an error when memory is short
   fill(s.client, 20, 300'000);
   std::vector<std::unique_ptr<grpc_client>> deaf;
   std::vector<std::int32_t> streams;
-  for (int i = 0; i < 5; ++i) {
+  // Paused answers give their later pages back. So clients come one by one, and their first pages fill the memory.
+  for (int i = 0; i < 12; ++i) {
     deaf.push_back(std::make_unique<grpc_client>(at(s.rig), 60'000));
     for (int list = 0; list < 2; ++list)
       streams.push_back(deaf.back()->begin(range_path, grpc_client::framed(list_of("k"))));
     REQUIRE(deaf.back()->turn(50ms));
+    std::this_thread::sleep_for(200ms);
   }
   std::this_thread::sleep_for(4s);
   int cut_off = 0;
