@@ -2,6 +2,7 @@
 
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/history.hpp"
+#include "daemon/kv/split_answer.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -37,9 +38,12 @@ std::uint64_t payload_hash(std::span<const std::byte> payload) {
 
 std::uint64_t command_hash(std::span<const std::byte> payload) {
   const auto c = kv::decode_command(payload);
-  if (!c || (!c->by && kv::time_of(payload) == 0)) return payload_hash(payload);
+  if (!c) return payload_hash(payload);
+  // A member sends a command with a large answer again without its reads.
+  const bool reads = kv::may_read_too_much(c->what);
+  if (!reads && !c->by && kv::time_of(payload) == 0) return payload_hash(payload);
   chunk_arena arena(1024);
-  const proposal plain = kv::encode_command(arena, c->what, c->call);
+  const proposal plain = kv::encode_command(arena, reads ? kv::without_reads(c->what) : c->what, c->call);
   return payload_hash(plain.payload());
 }
 

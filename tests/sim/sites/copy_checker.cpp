@@ -68,7 +68,9 @@ std::string copy_checker::copy_is(const kv::store& copy) {
   for (const std::uint64_t value : held_before)
     if (!std::ranges::binary_search(held_, value) && !released_.contains(value))
       return wrong("has dropped a value that its home never deleted or replaced");
-  if (before && !may_go_back && mark_->revision < before->revision)
+  // An operator's acceptance lets the copy begin again, and it shows no revision meanwhile.
+  const bool begins_again = before && !mark_->revision && mark_->accepted_ms > before->accepted_ms;
+  if (before && !may_go_back && !begins_again && mark_->revision < before->revision)
     return wrong("went back from " + std::to_string(before->revision.value()));
   if (mark_->diverged && !may_stop()) return wrong("has diverged from a home that has lost nothing");
   if (mark_->whole) return is_known(mark_->revision, held_) ? "" : wrong("is not its home's state");
