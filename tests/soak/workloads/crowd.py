@@ -1,6 +1,7 @@
 """Many connections that idle."""
 
 import contextlib
+import time
 
 import limits
 from client import Client
@@ -19,4 +20,4 @@ def crowd(client: Client) -> None:
                     break
                 connections.enter_context(contextlib.closing(client.new_connection(at)))
                 client.situation.tally["idle connections"] += 1
-        client.situation.sleep(client.draws.between(0.5, 6))
+        client.situation.sleep(min(client.draws.between(0.5, 6), client.situation.load_ends - time.monotonic()))
