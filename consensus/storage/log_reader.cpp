@@ -25,6 +25,13 @@ result<log_reader> log_reader::open(file_system& fs, const std::string& director
   return reader;
 }
 
+std::vector<group_snapshot> log_reader::starts() const {
+  std::vector<group_snapshot> all;
+  for (const auto& [group, log] : groups_.by_id)
+    if (log.start().index) all.push_back({group, log.start()});
+  return all;
+}
+
 result<std::size_t> log_reader::visit(group_id group, log_index after,
                                       const std::function<result<void>(const entry&)>& take) {
   const group_log& log = groups_.by_id[group];

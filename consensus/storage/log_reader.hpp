@@ -21,6 +21,8 @@ class log_reader {
   [[nodiscard]] bool has_lost_end() const { return has_lost_end_; }
   /// Damaged entries are missing among the configurations.
   [[nodiscard]] const recovered_group& recovered(group_id group) { return recovered_[group]; }
+  /// Where the log of each group begins, unless it is complete.
+  [[nodiscard]] std::vector<group_snapshot> starts() const;
   /// Visits the group's entries after that index, in order. Skips damaged ones, and returns their number.
   [[nodiscard]] result<std::size_t> visit(group_id group, log_index after,
                                           const std::function<result<void>(const entry&)>& take);

@@ -507,7 +507,7 @@ result<void> segment_pool::use_reserve() {
   }
   const result<void> renamed = fs_.rename(reserve_path(), fresh.path);
   if (!renamed && renamed.error().code == error_code::no_space) { // a new file then gets its blocks
-    const result<void> emptied = shorten_for_room(fs_, reserve_path(), 0, UINT64_MAX);
+    const result<void> emptied = empty_reserve(fs_, directory_);
     const std::lock_guard lock(mutex_);
     reserve_ = 0;
     look_ = true;

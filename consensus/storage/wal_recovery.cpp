@@ -72,7 +72,7 @@ result<void> recovery::shorten_last() {
 
 result<void> recovery::drop_reserve() {
   // The blocks of a removed file may become free only later.
-  const result<void> emptied = shorten_for_room(fs_, join(directory_, reserve_name), 0, UINT64_MAX);
+  const result<void> emptied = empty_reserve(fs_, directory_);
   if (!emptied) return emptied;
   const result<void> removed = fs_.remove(join(directory_, reserve_name));
   if (!removed && removed.error().code != error_code::not_found) return removed.error();

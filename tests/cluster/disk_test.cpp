@@ -208,9 +208,9 @@ TEST_CASE("a member with default sizes takes all puts on a volume of 64 MiB") {
 TEST_CASE("a member on a full XFS goes on after its directory was copied") {
   const loop_disks disks("shared", 1, 300, loop_disks::format::xfs);
   if (!disks.mounted()) return;
-  cluster c(
-      "disk_shared",
-      {.nodes = 1, .set = {"storage.segment_bytes=8MiB", "storage.reserve_bytes=16MiB"}, .data_root = disks.root()});
+  cluster c("disk_shared", {.nodes = 1,
+                            .set = {"storage.segment_bytes=8MiB", "storage.reserve_bytes=16MiB"},
+                            .data_root = disks_root("missing")});
   c.start_all();
   c.wait_all_healthy();
   for (const char* key : {"kept", "deleted"}) REQUIRE(c.at(0, {"put", key, "value"}).code == 0);
@@ -377,6 +377,42 @@ TEST_CASE("a member with a damaged snapshot gets another one from the others") {
   c.wait_healthy(victim);
   c.check_all_hold(words);
   REQUIRE(eventually([&] { return c.anywhere({"status", "--verify"}).code == 0; }, seconds(10)));
+}
+
+// A follower that has dropped its log for a snapshot leaves such a directory if it is killed.
+TEST_CASE("a member without its snapshot fetches one as soon as its volume has room, even without a leader") {
+  const small_disks disks("missing");
+  if (!disks.mounted()) return;
+  cluster c("disk_missing",
+            {.nodes = 3,
+             .set = {"storage.segment_bytes=1MiB", "storage.snapshot_every_bytes=1MiB", "storage.reserve_bytes=1MiB",
+                     "storage.trailing_entries=0", "limits.request_bytes_max=256KiB"},
+             .data_root = disks_root("missing")});
+  c.start_all();
+  c.wait_all_healthy();
+  const auto words = make_words(150'000);
+  REQUIRE(c.anywhere({"import", "-"}, to_lines(words)).code == 0);
+  c.check_all_hold(words);
+  const std::size_t victim = c.follower();
+  REQUIRE(c.logged_within(victim, "snapshot taken", seconds(10)));
+  REQUIRE(c.stop(victim) == 0);
+  for (const auto& e : std::filesystem::directory_iterator(c.data(victim) + "/snapshots")) {
+    std::filesystem::resize_file(e, 0); // XFS frees the blocks of a removed file only later
+    std::filesystem::remove(e);
+  }
+  fill(c.data(victim));
+
+  c.start(victim);
+  CHECK(c.node(victim).wait(seconds(60)) == 74);
+  CHECK(std::filesystem::file_size(c.data(victim) + "/wal/reserve") == 0);
+  std::filesystem::resize_file(ballast(c.data(victim)), 0);
+  const std::size_t leader = c.wait_leader();
+  c.kill(leader);
+  c.start(victim);
+  REQUIRE(c.logged_within(victim, "received a snapshot in place of the damaged or missing one", seconds(30)));
+  c.wait_healthy(victim);
+  c.start(leader);
+  c.check_all_hold(words);
 }
 
 // Somebody deletes a member's log or its newest part. If the member started, it would have its old identity but not its

@@ -122,7 +122,12 @@ TEST_CASE("a follower on a small volume recovers after any sequence of bursts") 
       disk.set_capacity(random() % 5 == 0 ? disk.used_bytes() : capacity);
       set_log_time(random() % 3 == 0 ? 200ms : 1ms);
       const std::size_t keys = random() % 4 == 0 ? 2 * volume_keys : volume_keys;
-      for (std::size_t n = random() % 40; n != 0; --n) put_ten(w, 10 * n, keys);
+      for (std::size_t n = random() % 40; n != 0; --n) {
+        const std::uint64_t before = w.counts()[counter::logs_dropped];
+        put_ten(w, 10 * n, keys);
+        if (w.counts()[counter::logs_dropped] != before && random() % 2 == 0)
+          w.cluster().crash_within_write(small, 1 + random() % 8, 100ms);
+      }
       if (step == 5 || random() % 2 == 0) w.add(kv::delete_range{.key = "k", .range_end = "l"});
       w.submit();
       w.go_on(300ms);

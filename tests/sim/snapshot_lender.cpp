@@ -27,8 +27,8 @@ storage::result<void> receive_copy(const node::snapshot_place& place, const snap
 
 storage::result<void> snapshot_lender::repair_snapshot(const node::snapshot_place& place, log_index at_least,
                                                        const wire::transport_options&, const std::string&) {
-  storage::result<void> done = storage::error(storage::error_code::not_found, {}, "no leader has such a snapshot");
-  for (const node_id id : cluster_.leader() ? cluster_.with_data() : std::vector<node_id>()) {
+  storage::result<void> done = storage::error(storage::error_code::not_found, {}, "no member has such a snapshot");
+  for (const node_id id : cluster_.with_data()) {
     if (!cluster_.up(id)) continue;
     memory_files& disk = cluster_.disk(id).memory();
     const auto found = storage::open_newest_snapshot(disk, place.directory, place.group);

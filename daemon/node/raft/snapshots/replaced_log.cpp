@@ -13,10 +13,10 @@ std::uint64_t snapshot_bytes_at(const snapshot_place& place) {
 
 } // namespace
 
-/// A corrupt or diverged member keeps its files, and a witness has next to nothing to drop.
+/// A corrupt or diverged member keeps its files. A majority with a witness may have only one copy of the data.
 bool replaced_log::is_replaced_by(log_index offered) const {
-  return offered > context_.core.last_index() && !published_ && !context_.state.is_loading() &&
-         !context_.options.raft.witness && context_.admitted.corrupt().empty() && !context_.core.has_withdrawn();
+  return offered > context_.core.last_index() && !published_ && !context_.state.is_loading() && witnesses_.empty() &&
+         context_.admitted.corrupt().empty() && !context_.core.has_withdrawn();
 }
 
 coro::task<void> replaced_log::make_way(log_index offered, std::uint64_t bytes) {

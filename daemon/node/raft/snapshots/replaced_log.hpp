@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 namespace quorumd::node {
 
@@ -14,11 +15,13 @@ namespace quorumd::node {
 ///
 /// Until a snapshot is published, the state is only in this member's memory. That loses no write: the offered snapshot
 /// is beyond this log, so a majority without this member has every committed entry of it. The log keeps its end, so the
-/// member votes as before. A start fetches the snapshot that it lacks. Belongs to the group's loop.
+/// member votes as before. A start fetches the snapshot that it lacks, even without a leader. Belongs to the group's
+/// loop.
 class replaced_log {
  public:
-  replaced_log(const raft_context& context, snapshot_taker& taker)
+  replaced_log(const raft_context& context, const std::vector<node_id>& witnesses, snapshot_taker& taker)
       : context_(context)
+      , witnesses_(witnesses)
       , taker_(taker) {}
 
   /// A peer's snapshot of that index and size has met a full volume.
@@ -37,6 +40,7 @@ class replaced_log {
   [[nodiscard]] coro::task<void> remove_snapshots_below(log_index keep);
 
   const raft_context& context_;
+  const std::vector<node_id>& witnesses_;
   snapshot_taker& taker_;
   bool lacks_snapshot_ = false;
   std::optional<snapshot_mark> published_;

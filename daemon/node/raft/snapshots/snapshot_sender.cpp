@@ -228,7 +228,11 @@ coro::task<void> snapshot_sender::check_own(transfer& t, storage::snapshot_reade
 
 void snapshot_sender::take(node_id from, const wire::snapshot_credit& credit) {
   if (credit.status == wire::snapshot_status::wanted) {
-    if (context_.leads()) offer(from, context_.soft.term, log_index(credit.offset));
+    // An election may need the asker's vote. So without a leader, any member that has applied enough answers.
+    const log_index at_least(credit.offset);
+    const bool stands_in =
+        !context_.soft.leader && !context_.options.raft.witness && context_.machine.queues().reached() >= at_least;
+    if (context_.leads() || stands_in) offer(from, context_.soft.term, at_least);
     return;
   }
   const auto found = transfers_.find(from);

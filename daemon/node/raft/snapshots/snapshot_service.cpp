@@ -11,6 +11,7 @@ snapshot_service::snapshot_service(const raft_context& c, const std::vector<node
     , installed_(c, taker_)
     , sender_(c, witnesses, taker_, installed_)
     , delegation_(c, sender_, installed_)
+    , replaced_(c, witnesses, taker_)
     , installer_(c, taker_.pace(), replaced_)
     , eraser_(c, taker_)
     , copies_(c, c.outside.snapshots, c.outside.snapshot_worker, c.machine.queues(), taker_.pace(), taker_) {}

@@ -66,7 +66,7 @@ class snapshot_service final : private snapshot_holders {
   installed_followers installed_;
   snapshot_sender sender_;
   snapshot_delegation delegation_;
-  replaced_log replaced_{context_, taker_};
+  replaced_log replaced_;
   snapshot_installer installer_;
   keyspace_eraser eraser_;
   snapshot_copies copies_;

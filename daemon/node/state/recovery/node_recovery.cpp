@@ -1,6 +1,7 @@
 #include "daemon/node/state/recovery/node_recovery.hpp"
 
 #include "consensus/storage/log_reader.hpp"
+#include "consensus/storage/reserve.hpp"
 #include "consensus/types/invariant.hpp"
 #include "daemon/node/common/members/beginning.hpp"
 #include "daemon/node/state/recovery/repair_sources.hpp"
@@ -19,6 +20,10 @@ storage::error with_damaged(storage::error e, const std::vector<storage::error>&
   if (e.code != storage::error_code::corrupt) return e;
   for (const storage::error& d : damaged) e.detail += ". Passed over: " + d.message();
   return e;
+}
+
+bool lacks_space(const storage::result<void>& r) {
+  return !r && r.error().code == storage::error_code::no_space;
 }
 
 raft::initial_state initial_of(const storage::wal& log, group_id group,
@@ -165,11 +170,9 @@ storage::result<void> node_recovery::check_beginning() const {
 void node_recovery::note_missing_snapshots(const storage::recovery_progress& progress) {
   auto log = storage::log_reader::open(seams_.files, out_.directory->wal_directory(), progress);
   if (!log) return;
-  for (std::uint64_t n = 1; n <= wire::groups_max; ++n) {
-    const group_id group(n);
-    if (const storage::recovered_group& its = log->recovered(group); its.start.index > covered_[group])
-      damaged_[group] = std::max({damaged_[group], its.start.index, its.snapshot.index});
-  }
+  for (const auto& [group, start] : log->starts())
+    if (start.index > covered_[group])
+      damaged_[group] = std::max({damaged_[group], start.index, log->recovered(group).snapshot.index});
 }
 
 /// Tries again with a snapshot of the other members. Without others, the error is `why`.
@@ -179,8 +182,19 @@ node_recovery::start node_recovery::recover_with_snapshot(storage::error why, co
   if (!others) return why;
   for (const auto& [group, index] : damaged_) {
     const snapshot_place place{seams_.files, out_.directory->snapshot_directory(), out_.self.cluster, group};
-    const storage::result<void> repaired = repair->repair_snapshot(place, index, *others, why.message());
+    const auto fetch = [&, at_least = index] {
+      return repair->repair_snapshot(place, at_least, *others, why.message());
+    };
+    storage::result<void> repaired = fetch();
+    if (lacks_space(repaired) &&
+        storage::shrink_log(seams_.files, out_.directory->wal_directory(), options_.wal, seams_.entropy))
+      repaired = fetch();
+    // The older snapshot goes last, because it may be the only record of the other members' addresses.
+    if (lacks_space(repaired) && covered_[group] &&
+        storage::remove_snapshots_below(place.files, place.directory, group, index))
+      repaired = fetch();
     if (repaired) continue;
+    if (lacks_space(repaired)) return repaired.error(); // nothing is corrupt, and a later start may succeed
     why.detail += ". The other members could not repair it: " + repaired.error().message();
     return why;
   }

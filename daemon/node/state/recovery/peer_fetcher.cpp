@@ -196,8 +196,8 @@ coro::task<storage::result<void>> peer_fetcher::receive(download wanted, const s
       if (progress) progress(received, transfer_->bytes());
     } else if (now - moved >= timeouts_.nobody) {
       co_return storage::error(storage::error_code::not_found, download_->place.directory,
-                               "no member that leads sent a snapshot" + within_seconds(timeouts_.nobody));
-    } else if (!transfer_ && now - asked >= ask_every) { // another member may lead by now
+                               "no member sent a snapshot" + within_seconds(timeouts_.nobody));
+    } else if (!transfer_ && now - asked >= ask_every) { // another member may answer by now
       asked = now;
       for (const auto& [id, m] : up_) credit(id, 0, download_->at_least.value(), wire::snapshot_status::wanted);
     }

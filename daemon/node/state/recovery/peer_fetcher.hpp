@@ -34,8 +34,9 @@ class peer_fetcher final : private wire::peer_handler {
   /// for that, committed or not: entries of one term and index are the same everywhere, and this log has their
   /// checksums. `not_found` if no member that can be reached has the entry.
   [[nodiscard]] storage::result<std::string> fetch_entry(storage::file_system& files, const storage::lost_entry& lost);
-  /// Gets a snapshot from the leader, checks it and publishes it. Snapshots hold only committed entries, and the log's
-  /// recovery aligns itself with the newest one. `not_found` if nothing arrives in time. This must be the last call.
+  /// Gets a snapshot from the leader, or from any member while none leads. It checks it and publishes it. Snapshots
+  /// hold only committed entries, and the log's recovery aligns itself with the newest one. `not_found` if nothing
+  /// arrives in time. This must be the last call.
   [[nodiscard]] storage::result<void> fetch_snapshot(const snapshot_place& place, log_index at_least,
                                                      const storage::snapshot_progress& progress);
 

@@ -189,5 +189,5 @@ TEST_CASE("the search for a snapshot ends if no member sends one") {
   const auto fetched = peers.fetch_snapshot({b.files, "snapshots", cluster_id(1), in_group}, log_index(5), nullptr);
   REQUIRE(fetched.has_error());
   CHECK(fetched.error().code == storage::error_code::not_found);
-  CHECK(fetched.error().message().find("no member that leads sent a snapshot") != std::string::npos);
+  CHECK(fetched.error().message().find("no member sent a snapshot") != std::string::npos);
 }
