@@ -57,6 +57,25 @@ bool has_recovered(world& w, node_id id) {
   return w.caught_up(id) && w.core(id).persisted_index() == w.core(id).commit() && wal_at(w, id).accepting_puts();
 }
 
+plan long_logs() {
+  plan p = small_volumes();
+  p.group.snapshots.every_bytes = volume_store_bytes * 5;
+  p.group.snapshots.trailing_entries = 0;
+  p.snapshot_worker.per_mib = 5ms;
+  return p;
+}
+
+/// The member needs the leader's snapshot, which does not fit beside its own log.
+void return_to_full_volume(world& w, node_id small) {
+  for (std::size_t n = 0; n != 4 * volume_keys; n += 10) put_ten(w, n);
+  REQUIRE(w.until([&] { return has_recovered(w, small); }, 10s));
+  w.cluster().crash(small, false, 10'000h, "the test");
+  for (std::size_t n = 0; n != 2 * volume_keys; n += 10) put_ten(w, n);
+  sim_disk& disk = w.cluster().disk(small);
+  disk.set_capacity(disk.used_bytes() + volume_store_bytes / 2);
+  w.cluster().come_back(small);
+}
+
 } // namespace
 
 TEST_CASE("keys that are rewritten faster than a snapshot is written slow down, and no volume fills") {
@@ -148,19 +167,9 @@ TEST_CASE("a follower on a small volume recovers after any sequence of bursts") 
 }
 
 TEST_CASE("a follower that crashes after it has dropped its log for a snapshot fetches one at its start") {
-  plan p = small_volumes();
-  p.group.snapshots.every_bytes = volume_store_bytes * 5;
-  p.group.snapshots.trailing_entries = 0;
-  p.snapshot_worker.per_mib = 5ms;
-  world w(p);
+  world w(long_logs());
   const node_id small = w.follower();
-  for (std::size_t n = 0; n != 4 * volume_keys; n += 10) put_ten(w, n);
-  REQUIRE(w.until([&] { return has_recovered(w, small); }, 10s));
-  w.cluster().crash(small, false, 10'000h, "the test");
-  for (std::size_t n = 0; n != 2 * volume_keys; n += 10) put_ten(w, n);
-  sim_disk& disk = w.cluster().disk(small);
-  disk.set_capacity(disk.used_bytes() + volume_store_bytes / 2);
-  w.cluster().come_back(small);
+  return_to_full_volume(w, small);
   REQUIRE(w.until([&] { return w.counts()[counter::logs_dropped] != 0; }, 20s));
   w.cluster().the_process(small).set_snapshot_worker({.per_mib = 100s});
   w.go_on(1s);
@@ -168,6 +177,18 @@ TEST_CASE("a follower that crashes after it has dropped its log for a snapshot f
   REQUIRE(files_of(w, small, ".snap").empty());
   w.cluster().crash(small, false, 100ms, "the test");
   CHECK(w.until([&] { return w.counts()[counter::restarts] >= 2 && has_recovered(w, small); }, 20s));
+}
+
+TEST_CASE("a full follower keeps its log if the majority may have only one copy") {
+  plan p = long_logs();
+  p.nodes = 4;
+  p.first_witness = true;
+  world w(p);
+  const node_id small(w.cluster().leader() == node_id(1) ? 2 : 1);
+  return_to_full_volume(w, small);
+  w.go_on(20s);
+  CHECK_FALSE(wal_at(w, small).accepting_puts());
+  CHECK(w.counts()[counter::logs_dropped] == 0);
 }
 
 // An earlier version, or another program, has filled the volume.

@@ -13,19 +13,29 @@ std::uint64_t snapshot_bytes_at(const snapshot_place& place) {
 
 } // namespace
 
-/// A corrupt or diverged member keeps its files. A majority with a witness may have only one copy of the data.
-bool replaced_log::is_replaced_by(log_index offered) const {
-  return offered > context_.core.last_index() && !published_ && !context_.state.is_loading() && witnesses_.empty() &&
-         context_.admitted.corrupt().empty() && !context_.core.has_withdrawn();
+/// The other members must be able to do without this one's files. A majority with a witness may have only one copy of
+/// the data, and a member that this one does not know may be a witness. Two members that each lack another group could
+/// not start, and would wait for each other.
+bool replaced_log::is_redundant(const snapshot_mark& offered) const {
+  const bool is_only_group =
+      context_.group() == wire::first_group && context_.state.members().roster().groups.count <= 1;
+  return offered.index > context_.core.last_index() && is_only_group && witnesses_.empty() &&
+         offered.members == context_.state.members().roster().members;
 }
 
-coro::task<void> replaced_log::make_way(log_index offered, std::uint64_t bytes) {
+/// A corrupt or diverged member keeps its files.
+bool replaced_log::may_drop() const {
+  return !published_ && !context_.state.is_loading() && context_.admitted.corrupt().empty() &&
+         !context_.core.has_withdrawn();
+}
+
+coro::task<void> replaced_log::make_way(snapshot_mark offered, std::uint64_t bytes) {
   auto measure = [place = context_.outside.snapshots] {
     const storage::result<std::uint64_t> free = place.files.free_bytes(place.directory);
     return std::pair(free ? *free : 0, snapshot_bytes_at(place));
   };
   const auto [free_bytes, own_bytes] = co_await context_.on_worker(std::move(measure));
-  if (!is_replaced_by(offered)) co_return;
+  if (!may_drop() || !is_redundant(offered)) co_return;
   // The log frees its old segments by beginning a new one, and keeps up to two.
   const std::uint64_t segment_bytes = context_.outside.wal.budget().segment_bytes;
   const std::uint64_t log_bytes = context_.outside.wal.stats().disk_bytes;

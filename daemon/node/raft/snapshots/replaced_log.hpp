@@ -24,8 +24,8 @@ class replaced_log {
       , witnesses_(witnesses)
       , taker_(taker) {}
 
-  /// A peer's snapshot of that index and size has met a full volume.
-  [[nodiscard]] coro::task<void> make_way(log_index offered, std::uint64_t bytes);
+  /// A peer's snapshot of that mark and size has met a full volume.
+  [[nodiscard]] coro::task<void> make_way(snapshot_mark offered, std::uint64_t bytes);
   /// The snapshot is published. The log records it after the entries in its queue, and they may need space too.
   void installing(const snapshot_mark& mark) { published_ = mark; }
   /// It has replaced the state.
@@ -34,7 +34,8 @@ class replaced_log {
   void maintain();
 
  private:
-  [[nodiscard]] bool is_replaced_by(log_index offered) const;
+  [[nodiscard]] bool may_drop() const;
+  [[nodiscard]] bool is_redundant(const snapshot_mark& offered) const;
   void drop_log();
   void free_before(const snapshot_mark& published);
   [[nodiscard]] coro::task<void> remove_snapshots_below(log_index keep);

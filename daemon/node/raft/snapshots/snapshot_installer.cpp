@@ -320,7 +320,7 @@ coro::task<void> snapshot_installer::refuse(node_id from, const wire::snapshot_c
   if (e.code == storage::error_code::version) context_.fatal.fatal(coro::fatal_cause::version, why);
   if (e.code != storage::error_code::stopped) context_.observer.snapshot_failed(why);
   credit(from, c.transfer, 0, wire::snapshot_status::refused, e.message());
-  if (e.code == storage::error_code::no_space) co_await replaced_.make_way(c.mark.index, c.total_bytes);
+  if (e.code == storage::error_code::no_space) co_await replaced_.make_way(c.mark, c.total_bytes);
 }
 
 void snapshot_installer::credit(node_id to, std::uint64_t number, std::uint64_t offset, wire::snapshot_status status,

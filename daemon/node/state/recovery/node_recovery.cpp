@@ -53,6 +53,10 @@ storage::result<recovered_node> node_recovery::run(const recovery_progress& prog
   out_.self = configured();
   if (auto opened = open_directory(); !opened) return opened.error();
   auto initial = recover_data(progress, repair);
+  if (!initial && initial.error().code == storage::error_code::no_space) {
+    remove_transfers();
+    initial = recover_data(progress, repair);
+  }
   if (!initial && initial.error().code == storage::error_code::corrupt) {
     note_missing_snapshots(progress.log);
     if (!damaged_.empty()) initial = recover_with_snapshot(initial.error(), progress, repair);
@@ -164,6 +168,13 @@ storage::result<void> node_recovery::check_beginning() const {
                         "an earlier version created this data directory and did not note the members of cluster " +
                             expected.cluster_name +
                             ": start once with the cluster.members that it began with, in the place of cluster.join");
+}
+
+/// An interrupted transfer may have filled the volume. Its file would only save a part of the next transfer.
+void node_recovery::remove_transfers() const {
+  for (std::uint64_t n = 1; n <= wire::groups_max; ++n)
+    (void)storage::remove_received(seams_.files, out_.directory->snapshot_directory(), group_id(n),
+                                   log_index(UINT64_MAX));
 }
 
 /// A follower may have dropped its log for a snapshot that had not arrived when it ended; see replaced_log.

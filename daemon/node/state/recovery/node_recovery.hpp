@@ -105,6 +105,7 @@ class node_recovery {
   [[nodiscard]] storage::result<void> settle_members(raft::initial_state& recovered);
   [[nodiscard]] storage::result<void> check_beginning() const;
   [[nodiscard]] start recover_data(const recovery_progress& progress, peer_repair* repair);
+  void remove_transfers() const;
   void note_missing_snapshots(const storage::recovery_progress& progress);
   [[nodiscard]] start recover_with_snapshot(storage::error why, const recovery_progress& progress, peer_repair* repair);
   [[nodiscard]] storage::result<std::optional<storage::group_snapshot>>
