@@ -251,7 +251,9 @@ std::string disk_trials::flip_in_log(const memory_files& disk, bool is_sealed, c
   if (repaired != 0 && self != nullptr && asks_former_members(*unrepaired, before->group, *self, options_))
     return "the repair of " + where + " does not ask the newest members";
   if (after->lost_end && keeps_promises(after->group, before->group)) return {};
-  if (!is_sealed && &hit == last.of && offset >= last.begin) { // a crash within a second of that write
+  // A crash came within a second of that write, or the log reports the damage of a write that promised nothing.
+  const bool may_be_lost = !is_sealed || (after->damaged && keeps_promises(after->group, before->group));
+  if (may_be_lost && &hit == last.of && offset >= last.begin) {
     const auto shorter = without(last, disk, options_, entropy);
     if (shorter && same(after->group, shorter->group)) return {};
   }
