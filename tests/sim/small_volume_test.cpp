@@ -115,6 +115,26 @@ TEST_CASE("a store that outgrows its volume is refused while a snapshot still fi
   CHECK(w.failures() == refused);
 }
 
+// The store holds each key once, and the file repeats it for each version.
+TEST_CASE("history yields if long keys make its snapshot too large for the volume") {
+  plan p = small_volumes();
+  p.nodes = 1;
+  p.snapshot_worker.per_mib = 5ms;
+  p.group.initial.history_bytes_max = 64 * mebibyte;
+  p.group.snapshots.every_entries = 50'050;
+  world w(p);
+  const node_id id = w.cluster().leader();
+  const std::string key(1000, 'k');
+  for (int round = 0; round != 501; ++round) {
+    if (round == 500) w.cluster().disk(id).set_capacity(w.cluster().disk(id).used_bytes() + 35 * mebibyte);
+    for (int n = 0; n != 100; ++n) w.add(kv::put{.key = key, .value = "v", .lease = {}});
+    w.submit();
+    REQUIRE(w.until([&] { return w.all_answered(); }, 20s));
+  }
+  REQUIRE(w.until([&] { return !wal_at(w, id).accepting_puts(); }, 20s));
+  CHECK(w.until([&] { return wal_at(w, id).accepting_puts() && !files_of(w, id, ".snap").empty(); }, 20s));
+}
+
 // The leader knows nothing of the follower's volume, and sends it more than a snapshot's size at a time. The store
 // grows and shrinks in bursts, at times beyond what the volume holds. The follower's log is fast or slow, it crashes,
 // and another program comes and goes.

@@ -197,6 +197,7 @@ void snapshot_taker::forget(log_index installed) {
   newest_ = {};
   is_ahead_ = false;
   not_before_ = {};
+  set_oversized(false);
 }
 
 void snapshot_taker::give_up(std::string why) {
@@ -231,6 +232,7 @@ coro::task<void> snapshot_taker::run() {
     newest_ = mark_;
     is_ahead_ = false;
     found_no_room_ = 0;
+    set_oversized(false);
     not_before_ = {};
     restarted_ = false;
     last_failure_.clear();
@@ -357,7 +359,12 @@ void snapshot_taker::failed(const storage::error& e) {
   if (e.code != storage::error_code::no_space) return;
   // If the estimate was too low, the volume must not seem to have room for the next attempt.
   excess_bytes_ = std::max(excess_bytes_, written_bytes_ - std::min(written_bytes_, stored_bytes_));
+  set_oversized(excess_bytes_ > stored_bytes_);
   context_.outside.wal.report_no_space(e);
+}
+
+void snapshot_taker::set_oversized(bool is) {
+  if (std::exchange(is_oversized_, is) != is) context_.machine.queues().memory().count_oversized(is);
 }
 
 } // namespace quorumd::node
