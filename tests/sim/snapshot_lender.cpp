@@ -30,7 +30,7 @@ storage::result<void> snapshot_lender::repair_snapshot(const node::snapshot_plac
   storage::result<void> done = storage::error(storage::error_code::not_found, {}, "no member has such a snapshot");
   for (const node_id id : cluster_.with_data()) {
     if (!cluster_.up(id)) continue;
-    memory_files& disk = cluster_.disk(id).memory();
+    testing::memory_files& disk = cluster_.disk(id).memory();
     const auto found = storage::open_newest_snapshot(disk, place.directory, place.group);
     if (!found || (*found)->info().mark.index < at_least) continue;
     done = receive_copy(place, (*found)->info().mark, disk.contents((*found)->path()));
