@@ -362,7 +362,8 @@ bool log_engine::oldest_should_move() const {
   if (!oldest || !may_move_) return false;
   if (const std::uint64_t clean = pool_.erases_below(); *oldest < clean) return segments_.back()->sequence >= clean;
   const std::uint64_t segments = segments_.back()->sequence - *oldest + 1;
-  return segments > 1 && segments * options_.segment_bytes >
+  // Any roll leaves live entries in the segment before. If they moved, a log that is short of space would roll again.
+  return segments > 2 && segments * options_.segment_bytes >
                              2 * groups_.uses.live_bytes() + options_.slack_segments * options_.segment_bytes;
 }
 

@@ -458,6 +458,25 @@ TEST_CASE("the log waits for a snapshot that will free it, instead of taking its
   CHECK(log->done.persisted[g1] == raft::write_number(n));
 }
 
+TEST_CASE("a log that is short of space does not begin a segment for each batch") {
+  wal_options o = small_options();
+  o.segment_bytes = o.reserve_bytes = 64 * block_bytes;
+  for (o.slack_segments = 0; o.slack_segments <= wal_options().slack_segments; ++o.slack_segments) {
+    CAPTURE(o.slack_segments);
+    memory_files disk;
+    auto log = start_watched(disk, o);
+    std::uint64_t n = 0;
+    while ((*log)->stats().segments_opened < 2) put(*log, ++n);
+    disk.set_capacity(disk.used_bytes() + 10 * o.segment_bytes);
+    (*log)->claim_space(g1, {.snapshot_bytes = 20 * o.segment_bytes});
+    second(*log);
+    REQUIRE((*log)->budget().headroom_bytes < 0);
+    for (int i = 0; i < 20; ++i) put(*log, ++n);
+    CHECK(log->done.persisted[g1] == raft::write_number(n));
+    CHECK((*log)->stats().segments_opened <= 3);
+  }
+}
+
 TEST_CASE("puts are refused while the next snapshot does not fit, and the message names the space that it needs") {
   memory_files disk;
   const wal_options o = small_options();
