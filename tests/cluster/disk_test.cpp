@@ -30,6 +30,7 @@ std::string ballast(const std::string& data) {
 void fill(const std::string& data) {
   struct statvfs s {};
   REQUIRE(::statvfs(data.c_str(), &s) == 0);
+  REQUIRE_MESSAGE(std::uint64_t{s.f_blocks} * s.f_frsize < std::uint64_t{1} << 30, "not a test's volume: ", data);
   const std::uint64_t free = std::uint64_t{s.f_bavail} * s.f_frsize;
   std::ofstream out(ballast(data), std::ios::binary | std::ios::app);
   const std::string page(4096, 'b');
@@ -208,9 +209,9 @@ TEST_CASE("a member with default sizes takes all puts on a volume of 64 MiB") {
 TEST_CASE("a member on a full XFS goes on after its directory was copied") {
   const loop_disks disks("shared", 1, 300, loop_disks::format::xfs);
   if (!disks.mounted()) return;
-  cluster c("disk_shared", {.nodes = 1,
-                            .set = {"storage.segment_bytes=8MiB", "storage.reserve_bytes=16MiB"},
-                            .data_root = disks_root("missing")});
+  cluster c(
+      "disk_shared",
+      {.nodes = 1, .set = {"storage.segment_bytes=8MiB", "storage.reserve_bytes=16MiB"}, .data_root = disks.root()});
   c.start_all();
   c.wait_all_healthy();
   for (const char* key : {"kept", "deleted"}) REQUIRE(c.at(0, {"put", key, "value"}).code == 0);
