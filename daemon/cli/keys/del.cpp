@@ -1,11 +1,13 @@
 #include "config/exit_codes.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/key_range.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
 
+#include <optional>
 #include <utility>
 
 namespace quorumd::cli {
@@ -16,13 +18,18 @@ struct del_options {
   bool prev_kv = false;
   spelling how = spelling::escaped;
   again retry = again::no;
+  bool asks = false;
 };
 
 /// Counts the keys that `del` would delete now.
-coro::task<int> count(command_context* s, const del_options* o) {
+coro::task<client::call_result> ask_count(command_context* s, const del_options* o) {
   client::client_body body = client::range_read{
       .request = {.key = o->range.key, .range_end = o->range.range_end, .count_only = true}, .serializable = false};
-  const client::call_result answer = co_await s->call(std::move(body));
+  co_return co_await s->call(std::move(body));
+}
+
+coro::task<int> count(command_context* s, const del_options* o) {
+  const client::call_result answer = co_await ask_count(s, o);
   const auto* found = body_of<kv::range_reply>(answer);
   if (found == nullptr) co_return complain(failure_of(*s, answer));
   std::string out;
@@ -39,7 +46,24 @@ coro::task<int> count(command_context* s, const del_options* o) {
   co_return code == config::exit_code::ok&& absent ? config::exit_code::absent : code;
 }
 
+/// Returns the exit code if nothing is to be deleted.
+coro::task<std::optional<int>> confirm_deletion(command_context* s, const del_options* o) {
+  const client::call_result answer = co_await ask_count(s, o);
+  const auto* found = body_of<kv::range_reply>(answer);
+  if (found != nullptr && found->count == 0) co_return std::nullopt;
+  // A user may have the right to delete keys, but not to count them.
+  const std::string keys = found != nullptr ? counted(found->count, "key") : "all these keys";
+  if (says_yes("KEY names nothing in particular, as after an empty variable. Delete " + keys + "?"))
+    co_return std::nullopt;
+  remark("nothing was changed");
+  co_return config::exit_code::absent;
+}
+
 coro::task<int> del(command_context* s, const del_options* o) {
+  if (o->asks) {
+    const std::optional<int> declined = co_await confirm_deletion(s, o);
+    if (declined) co_return *declined;
+  }
   kv::command command = kv::delete_range{.key = o->range.key, .range_end = o->range.range_end, .prev_kv = o->prev_kv};
   const client::call_result answer = co_await send(s, std::move(command), o->retry);
   const auto* done = body_of<kv::reply>(answer);
@@ -68,8 +92,10 @@ coro::task<int> del(command_context* s, const del_options* o) {
 int run_del(const invocation& in) {
   auto range = key_range_of(in);
   if (range.has_error()) return complain(range.error());
+  // An empty variable leaves no key, or only the slashes around it.
+  const bool may_be_slip = !range->single() && in.argument(0).find_first_not_of('/') == std::string::npos;
   const del_options o{std::move(*range), in.has("prev-kv"), in.has("hex") ? spelling::hex : spelling::escaped,
-                      retry_of(in)};
+                      retry_of(in), may_be_slip && !in.has("yes") && can_ask()};
   if (in.has("hex") && (!o.prev_kv || in.json()))
     return complain(usage("del: --hex only works with --prev-kv and text output"));
   if (in.has("dry-run") && (o.prev_kv || in.has("retry")))
@@ -87,8 +113,10 @@ command_spec del_command() {
               {{"prev-kv", "", option_kind::flag, "also print the deleted pairs as key<TAB>value lines"},
                {"hex", "", option_kind::flag, "print every byte of them as \\xHH"},
                retry_option(),
+               {"yes", "", option_kind::flag, "do not ask"},
                {"dry-run", "", option_kind::flag, "print how many keys it would delete, but delete none"}}),
-          .details = "Prints the number of deleted keys. Exits with 1 if a single key did not exist.",
+          .details = "Prints the number of deleted keys. Exits with 1 if a single key did not exist. At a\n"
+                     "terminal, it asks before it deletes a range whose KEY is empty or has only slashes.",
           .examples = {"quorumd del greeting", "quorumd del /users/ --prefix --dry-run", "quorumd del /users/ --prefix",
                        "quorumd del a --range-end n --prev-kv"},
           .run = run_del};
