@@ -134,6 +134,7 @@ result<void> check_fresh(file_system& fs, const std::string& directory, const st
     if (name.starts_with("etcd-pairing")) continue; // `quorumd etcd` writes it before the node exists
     if (name.starts_with(new_key_name)) continue;   // the charter needs it before the first start
     if (name.starts_with("tls-")) continue;         // an invited member gets its certificate before it joins
+    if (name.starts_with('.')) continue;            // it is the home of the service's user, and `mv *` leaves these
     return error(error_code::foreign, directory,
                  "the directory is not empty (it holds '" + name +
                      "') and has no identity of a quorumd data directory: set node.data_dir to an empty directory");

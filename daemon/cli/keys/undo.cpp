@@ -136,7 +136,7 @@ class undo_dialogue {
     const std::string folder =
         (state != nullptr && *state != '\0' ? state : std::string(home != nullptr ? home : ".") + "/.local/state") +
         "/quorumd";
-    if (const auto made = files_.make_directory(folder); !made)
+    if (const auto made = in_.has("dry-run") ? storage::result<void>() : files_.make_directory(folder); !made)
       return error(config::exit_code::disk, made.error().message() + ". Name a file for the old values with --plan");
     path_ =
         storage::join(folder, "undo-" + hex64(session_.client.server().cluster.value() ^ kv::hash_of_text(keys_.key)));
@@ -189,7 +189,7 @@ class undo_dialogue {
                : undo_revision(in_.text("to"), *past.history, past.revision ? past.revision : here.revision, now_ms);
     if (!goal) co_return complain(goal.error());
 
-    auto file = new_file::create(files_, storage::parent_of(path_));
+    auto file = new_file::create(files_, in_.has("dry-run") ? temporary_directory() : storage::parent_of(path_));
     if (!file) co_return complain(file.error());
     undo_draft draft(std::move(*file),
                      {own_source(), {here.ancestry.value_or(kv::ancestry()).present, here.revision}, now_ms});
