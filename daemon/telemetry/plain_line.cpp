@@ -13,9 +13,12 @@ bool is_interpreted(std::string_view character) {
   const auto within = [&](std::string_view first, std::string_view last) {
     return character >= first && character <= last;
   };
-  return character < " " || within("\x7f", "\xc2\x9f") || // C0, DEL and C1
-         within("\xe2\x80\xa8", "\xe2\x80\xae") ||        // U+2028 to U+202E
-         within("\xe2\x81\xa6", "\xe2\x81\xa9");          // U+2066 to U+2069
+  return character < " " || within("\x7f", "\xc2\x9f") ||              // C0, DEL and C1
+         character == "\xd8\x9c" || character == "\xe2\x80\x8b" ||     // U+061C, U+200B
+         within("\xe2\x80\x8e", "\xe2\x80\x8f") ||                     // U+200E, U+200F
+         character == "\xe2\x81\xa0" || character == "\xef\xbb\xbf" || // U+2060, U+FEFF
+         within("\xe2\x80\xa8", "\xe2\x80\xae") ||                     // U+2028 to U+202E
+         within("\xe2\x81\xa6", "\xe2\x81\xa9");                       // U+2066 to U+2069
 }
 
 } // namespace

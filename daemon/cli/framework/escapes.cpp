@@ -60,7 +60,7 @@ void append_escaped(std::string& out, std::string_view bytes) {
 std::string escaped_text(std::string_view bytes) {
   std::string out;
   append_escaped(out, bytes);
-  return out;
+  return telemetry::plain_line(out);
 }
 
 result<void> append_unescaped(std::string& out, std::string_view text) {
@@ -104,10 +104,7 @@ std::optional<std::string> decode_base64(std::string_view text) {
 
 std::string shown(std::string_view bytes) {
   constexpr std::size_t shown_max = 60;
-  std::string out = "'";
-  append_escaped(out, bytes.substr(0, shown_max));
-  out += bytes.size() > shown_max ? "…'" : "'";
-  return out;
+  return "'" + escaped_text(bytes.substr(0, shown_max)) + (bytes.size() > shown_max ? "…'" : "'");
 }
 
 std::string shell_word(std::string_view text) {

@@ -18,7 +18,7 @@ namespace quorumd::cli {
 /// characters and bytes that are not UTF-8 as \xHH.
 void append_escaped(std::string& out, std::string_view bytes);
 
-/// The same as a string, which is safe for a terminal.
+/// The same for people to read. It also escapes the characters that are invisible or change the direction of the text.
 [[nodiscard]] std::string escaped_text(std::string_view bytes);
 
 /// Reverses append_escaped(). The error names the column, from 1.
