@@ -3,9 +3,12 @@ find_package(absl REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(PACKING REQUIRED IMPORTED_TARGET libsodium libzstd)
 quorumd_library(archive
-  SOURCES archiver.cpp chains.cpp format.cpp group_replay.cpp history_folder.cpp log_tail.cpp restoration.cpp
-          packing/age.cpp packing/packing.cpp stores/directory_store.cpp stores/http_client.cpp stores/s3_account.cpp
+  SOURCES archiver.cpp chains.cpp format.cpp group_replay.cpp history_folder.cpp log_tail.cpp object_check.cpp
+          restoration.cpp core/branch.cpp core/chain_base.cpp core/history_search.cpp core/log_follower.cpp
+          core/loss_check.cpp core/policy_guard.cpp core/reporter.cpp core/snapshot_keeper.cpp packing/age.cpp
+          packing/age_keys.cpp packing/age_text.cpp packing/masked_files.cpp packing/packing.cpp
+          stores/directory_store.cpp stores/http_client.cpp stores/s3_account.cpp
           stores/s3_store.cpp
   USES quorumd_types quorumd_coro quorumd_storage quorumd_kv quorumd_kv_codec quorumd_wire quorumd_tls quorumd_protocol
-       quorumd_client quorumd_node_common quorumd_node_state quorumd_node_keyspace absl::strings absl::time)
+       quorumd_client quorumd_config quorumd_node_common quorumd_node_state quorumd_node_keyspace absl::strings absl::time)
 target_link_libraries(quorumd_archive PRIVATE PkgConfig::PACKING)

@@ -107,6 +107,18 @@ std::vector<time_range> chains::ranges() const {
   return all;
 }
 
+/// A snapshot stays until the next one is older than the retention.
+std::chrono::milliseconds chains::kept() const {
+  const std::uint64_t from_ms = bases_.size() < 2 ? end_ms_ : std::min(end_ms_, bases_[1].seal.at_ms);
+  return std::chrono::milliseconds(end_ms_ - from_ms);
+}
+
+std::vector<object_name> chains::contents() const {
+  std::vector<object_name> all = pieces_;
+  for (const base& b : bases_) all.push_back(b.snapshot);
+  return all;
+}
+
 std::optional<std::uint64_t> chains::last_good(std::uint64_t at_ms) const {
   std::optional<std::uint64_t> found;
   for (const time_range& r : ranges())

@@ -46,6 +46,10 @@ class chains {
   /// The newest time at which a branch ends.
   [[nodiscard]] std::uint64_t end_ms() const { return end_ms_; }
   [[nodiscard]] std::vector<time_range> ranges() const;
+  /// The shortest retention that leaves all these snapshots.
+  [[nodiscard]] std::chrono::milliseconds kept() const;
+  /// The snapshots that have a seal, and the pieces.
+  [[nodiscard]] std::vector<object_name> contents() const;
   /// The newest second up to that time that can be restored.
   [[nodiscard]] std::optional<std::uint64_t> last_good(std::uint64_t at_ms) const;
   /// The chain with the newest snapshot that reaches the time.

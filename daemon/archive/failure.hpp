@@ -17,6 +17,7 @@ struct failure {
     damaged,
     usage,   ///< a wrong key or setting
     version, ///< a later version wrote it
+    policy,  ///< the archiver's options would weaken the archive
   };
 
   kind is = kind::unavailable;

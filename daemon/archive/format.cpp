@@ -16,6 +16,7 @@ namespace {
 constexpr std::string_view archive_magic = "quorumdA";
 constexpr std::uint64_t piece_version = 1;
 constexpr std::uint64_t head_version = 2;
+constexpr std::uint64_t policy_version = 1;
 constexpr const char* name_time = "%Y-%m-%dT%H%M%E3SZ";
 constexpr std::size_t name_time_bytes = 22;
 constexpr std::size_t id_digits = 16;
@@ -40,6 +41,14 @@ result<std::uint64_t> take_version(std::string_view& bytes, std::uint64_t newest
   bytes.remove_prefix(archive_magic.size());
   if (const std::uint64_t version = take_word(bytes); version != 0 && version <= newest) return version;
   return failure{failure::kind::version, "a later version of quorumd wrote it"};
+}
+
+/// Removes the checksum from the end of the bytes, and the version from their beginning.
+result<std::uint64_t> take_checked_version(std::string_view& bytes, std::uint64_t newest) {
+  std::string_view sum = bytes.substr(bytes.size() - std::min<std::size_t>(8, bytes.size()));
+  bytes.remove_suffix(sum.size());
+  if (take_word(sum) != crc32c(bytes_in(bytes))) return damaged("its checksum is wrong");
+  return take_version(bytes, newest);
 }
 
 point_id id_at(std::string_view name, std::size_t at) {
@@ -111,10 +120,7 @@ std::string head::encode() const {
 }
 
 result<head> head::decode(std::string_view bytes) {
-  std::string_view sum = bytes.substr(bytes.size() - std::min<std::size_t>(8, bytes.size()));
-  bytes.remove_suffix(sum.size());
-  if (take_word(sum) != crc32c(bytes_in(bytes))) return damaged("its checksum is wrong");
-  const auto version = take_version(bytes, head_version);
+  const auto version = take_checked_version(bytes, head_version);
   if (!version) return version.error();
   head h{.cluster = cluster_id(take_word(bytes)),
          .point = point_id(take_word(bytes)),
@@ -126,6 +132,29 @@ result<head> head::decode(std::string_view bytes) {
     h.positions.push_back({log_index(take_word(bytes)), term(take_word(bytes)), *version == 1 ? 0 : take_word(bytes)});
   while (!bytes.empty()) h.directories.push_back(take_word(bytes));
   return h;
+}
+
+std::string policy::encode() const {
+  std::string out(archive_magic);
+  append_words(out, {policy_version, static_cast<std::uint64_t>(keep.count()), recipients.size()});
+  for (const age_key& key : recipients) out.append(key.begin(), key.end());
+  out += cluster_name;
+  append_words(out, {crc32c(bytes_in(out))});
+  return out;
+}
+
+result<policy> policy::decode(std::string_view bytes) {
+  if (const auto version = take_checked_version(bytes, policy_version); !version) return version.error();
+  policy p{.keep = std::chrono::milliseconds(static_cast<std::int64_t>(take_word(bytes)))};
+  const std::uint64_t keys = take_word(bytes);
+  if (p.keep.count() <= 0 || keys > bytes.size() / sizeof(age_key)) return damaged("it is malformed");
+  p.recipients.resize(keys);
+  for (age_key& key : p.recipients) {
+    std::memcpy(key.data(), bytes.data(), key.size());
+    bytes.remove_prefix(key.size());
+  }
+  p.cluster_name = bytes;
+  return p;
 }
 
 result<std::vector<entry>> parse_entries(std::string_view bytes, group_id group) {

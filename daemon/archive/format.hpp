@@ -2,8 +2,10 @@
 
 #include "consensus/types/entry.hpp"
 #include "daemon/archive/failure.hpp"
+#include "daemon/archive/packing/age_keys.hpp"
 #include "daemon/protocol/log_shipping.hpp"
 
+#include <chrono>
 #include <optional>
 #include <span>
 #include <vector>
@@ -37,6 +39,9 @@ struct object_name {
   friend auto operator<=>(const object_name&, const object_name&) = default;
 };
 
+inline constexpr const char* head_name = "head";
+inline constexpr const char* policy_name = "policy";
+
 /// Says where the archive ends, and whose it is. Each archiver replaces it.
 struct head {
   cluster_id cluster{};
@@ -47,12 +52,26 @@ struct head {
   std::uint64_t recipients = 0;                  ///< a hash of the public keys of the newest snapshot
 
   [[nodiscard]] bool is_of(const client::log_reply& r) const;
+  /// The cluster has lost entries of this history, so no archiver continues it.
+  [[nodiscard]] bool is_given_up() const { return directories.empty(); }
   /// Whether it is further in the log of some group, and behind in none.
   [[nodiscard]] bool is_beyond(std::span<const client::log_position> others) const;
   /// Whether the others have all its entries, in every group.
   [[nodiscard]] bool is_within(std::span<const client::log_position> others) const;
   [[nodiscard]] std::string encode() const;
   [[nodiscard]] static result<head> decode(std::string_view bytes);
+};
+
+inline constexpr std::chrono::milliseconds for_ever = std::chrono::milliseconds::max();
+
+/// Says how a history is kept, so that no archiver weakens it by a slip.
+struct policy {
+  std::string cluster_name{};
+  std::chrono::milliseconds keep = for_ever;
+  age_keys recipients{}; ///< sorted
+
+  [[nodiscard]] std::string encode() const;
+  [[nodiscard]] static result<policy> decode(std::string_view bytes);
 };
 
 /// A piece is cut at this size. One more reply may follow.

@@ -6,6 +6,20 @@
 
 namespace quorumd::archive {
 
+namespace {
+
+template <class T>
+coro::task<result<std::optional<T>>> read_record(object_store* store, std::string path) {
+  const auto bytes = co_await store->read(path, 0);
+  const result<T> found = bytes ? T::decode(*bytes) : bytes.error();
+  if (found) co_return std::optional(*found);
+  if (found.error().is == failure::kind::missing || found.error().is == failure::kind::damaged)
+    co_return std::optional<T>();
+  co_return failure{found.error().is, path + ": " + found.error().text};
+}
+
+} // namespace
+
 coro::task<result<std::vector<history_folder>>> history_folder::all_in(object_store* store) {
   std::vector<history_folder> all;
   const object_store::visitor collect = [&](std::string_view name) {
@@ -16,13 +30,12 @@ coro::task<result<std::vector<history_folder>>> history_folder::all_in(object_st
   co_return all;
 }
 
-coro::task<result<std::optional<head>>> history_folder::read_as_head(std::string path) const {
-  const auto bytes = co_await store_->read(path, 0);
-  const result<head> found = bytes ? head::decode(*bytes) : bytes.error();
-  if (found) co_return std::optional(*found);
-  if (found.error().is == failure::kind::missing || found.error().is == failure::kind::damaged)
-    co_return std::optional<head>();
-  co_return failure{found.error().is, path + ": " + found.error().text};
+coro::task<result<std::optional<head>>> history_folder::read_head() const {
+  return read_record<head>(store_, name_ + '/' + head_name);
+}
+
+coro::task<result<std::optional<policy>>> history_folder::read_policy() const {
+  return read_record<policy>(store_, name_ + '/' + policy_name);
 }
 
 coro::task<result<std::vector<head>>> history_folder::read_intents(std::uint64_t after_ms) const {
@@ -36,7 +49,7 @@ coro::task<result<std::vector<head>>> history_folder::read_intents(std::uint64_t
   if (!listed) co_return listed.error();
   std::vector<head> all;
   for (const object_name& o : newest) {
-    const auto one = co_await read_as_head(path_of(o));
+    const auto one = co_await read_record<head>(store_, path_of(o));
     if (!one) co_return one.error();
     if (*one) all.push_back(**one);
   }
@@ -62,6 +75,16 @@ coro::task<result<>> history_folder::read(object_name o, const age_keys* identit
     if (auto taken = part ? content.add(*part) : part.error(); !taken) co_return taken;
     if (part->size() < part_bytes) co_return content.finish();
   }
+}
+
+coro::task<result<std::vector<section>>> history_folder::read_piece(object_name o, const age_keys* identities) const {
+  std::string content;
+  const byte_sink collect = [&content](std::string_view bytes) {
+    content += bytes;
+    return content.size() <= piece_bytes_max ? result<>() : damaged("it is too large");
+  };
+  const auto fetched = co_await read(o, identities, collect);
+  co_return fetched ? parse_piece(content, o) : fetched.error();
 }
 
 coro::task<result<>> history_folder::write(std::string name, std::string bytes) const {

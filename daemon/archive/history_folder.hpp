@@ -18,14 +18,15 @@ class history_folder {
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] std::string path_of(const object_name& o) const { return name_ + '/' + o.name(); }
 
-  /// Nothing if it is missing or damaged.
-  [[nodiscard]] coro::task<result<std::optional<head>>> read_head() const { return read_as_head(name_ + "/head"); }
+  /// Both return nothing if the object is missing or damaged.
+  [[nodiscard]] coro::task<result<std::optional<head>>> read_head() const;
+  [[nodiscard]] coro::task<result<std::optional<policy>>> read_policy() const;
   /// The few newest intents after that time.
   [[nodiscard]] coro::task<result<std::vector<head>>> read_intents(std::uint64_t after_ms) const;
   [[nodiscard]] coro::task<result<chains>> read_chains() const;
   /// Unpacks the object.
   [[nodiscard]] coro::task<result<>> read(object_name o, const age_keys* identities, byte_sink to) const;
-  [[nodiscard]] coro::task<result<>> write_head(const head& h) const { return write("head", h.encode()); }
+  [[nodiscard]] coro::task<result<std::vector<section>>> read_piece(object_name o, const age_keys* identities) const;
   [[nodiscard]] coro::task<result<>> write(std::string name, std::string bytes) const;
   /// Moves the whole parts from the bytes to the upload, or with `ends` all of them.
   [[nodiscard]] coro::task<result<>> drain(upload* to, std::string* bytes, bool ends) const;
@@ -35,8 +36,6 @@ class history_folder {
   [[nodiscard]] coro::task<result<>> prune(std::vector<object_name> expired, std::uint64_t uploads_before_ms) const;
 
  private:
-  [[nodiscard]] coro::task<result<std::optional<head>>> read_as_head(std::string path) const;
-
   object_store* store_;
   std::string name_;
 };

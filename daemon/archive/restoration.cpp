@@ -189,6 +189,7 @@ failure restoration::with_good_time(failure why) const {
 }
 
 coro::task<result<>> restoration::load(object_name snapshot) {
+  read_.insert(snapshot);
   groups_.clear();
   timed_ms_ = snapshot.at_ms;
   met_undated_ = false;
@@ -224,13 +225,8 @@ coro::task<result<>> restoration::load(object_name snapshot) {
 }
 
 coro::task<result<>> restoration::replay(object_name piece) {
-  std::string content;
-  const byte_sink collect = [&content](std::string_view bytes) {
-    content += bytes;
-    return content.size() <= piece_bytes_max ? result<>() : damaged("it is too large");
-  };
-  const auto fetched = co_await folder_.read(piece, &options_.identities, collect);
-  const auto sections = fetched ? parse_piece(content, piece) : fetched.error();
+  read_.insert(piece);
+  const auto sections = co_await folder_.read_piece(piece, &options_.identities);
   if (!sections) co_return sections.error();
   for (const section& s : *sections) {
     met_undated_ = met_undated_ || std::ranges::count(s.entries, kv::undated, stamp_of) != 0;
@@ -243,6 +239,7 @@ coro::task<result<>> restoration::replay(object_name piece) {
 
 restored restoration::finish(const chain& c) {
   restored r{.groups = {}, .complete_ms = std::min(c.complete_ms, options_.at_ms), .pieces = c.pieces.size()};
+  r.objects = std::move(read_);
   r.lacks_head = options_.at_ms == latest && !chains_.stored_head();
   r.may_lack_end = options_.at_ms == latest && c.complete_ms < chains_.end_ms();
   // This chain also serves the second after its end.

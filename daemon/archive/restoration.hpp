@@ -5,6 +5,7 @@
 #include "daemon/archive/history_folder.hpp"
 
 #include <deque>
+#include <set>
 
 namespace quorumd::archive {
 
@@ -15,6 +16,7 @@ struct restored {
   std::uint64_t entries = 0;
   std::uint64_t hashes_compared = 0;
   std::vector<std::string> damage{}; ///< other objects stood in for these
+  std::set<object_name> objects{};   ///< the snapshots and pieces that were read
   bool lacks_head = false;           ///< so nothing proves where the archive ends
   bool may_lack_end = false;         ///< it reaches the head, but another branch has a later time
   std::uint64_t other_ms = 0;        ///< the second that restores that branch, or 0
@@ -66,6 +68,7 @@ class restoration {
   const options options_;
   std::deque<group_replay> groups_;
   std::vector<failure> damage_;
+  std::set<object_name> read_;
   bool met_undated_ = false;
   std::uint64_t timed_ms_ = 0; ///< the last piece that was replayed without a lack of time stamps
 };

@@ -142,7 +142,7 @@ class Rollbacks(RecoveryTest):
             self.caught_up()
         intents = self.objects("*.intent")
         self.assertEqual(len(intents), 6)
-        self.archiver()
+        self.archiver("--keep", "7d", "--shorten-retention")
         eventually(lambda: self.objects("*.intent") == intents[-4:])
 
     def test_the_intent_of_an_earlier_chain_begins_no_history(self):

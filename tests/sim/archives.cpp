@@ -19,10 +19,11 @@ class unreliable_store final : public archive::object_store {
  public:
   using outcome = coro::task<archive::result<>>;
 
-  unreliable_store(coro::loop& loop, archive::object_store& below, prng random)
+  unreliable_store(coro::loop& loop, archive::object_store& below, prng random, visitor on_removal)
       : loop_(loop)
       , below_(below)
-      , random_(random) {}
+      , random_(random)
+      , on_removal_(std::move(on_removal)) {}
 
   outcome list(std::string folder, std::string after, visitor visit) override {
     return disturb(below_.list(std::move(folder), std::move(after), std::move(visit)));
@@ -33,7 +34,10 @@ class unreliable_store final : public archive::object_store {
   outcome write(archive::upload* to, std::string_view part, bool is_last) override {
     return disturb(below_.write(to, part, is_last));
   }
-  outcome remove(std::string name) override { return disturb(below_.remove(std::move(name))); }
+  outcome remove(std::string name) override {
+    on_removal_(name);
+    return disturb(below_.remove(std::move(name)));
+  }
   coro::task<archive::result<std::vector<archive::upload>>> unfinished(std::string folder) override {
     return below_.unfinished(std::move(folder));
   }
@@ -52,6 +56,7 @@ class unreliable_store final : public archive::object_store {
   coro::loop& loop_;
   archive::object_store& below_;
   prng random_;
+  const visitor on_removal_;
 };
 
 coro::task<void> run_archiver(archive::archiver* one) {
@@ -68,7 +73,8 @@ coro::task<void> kill_archiver(coro::loop* loop, coro::task_group* life, std::fu
 archives::archives(client_host& h)
     : host_(h)
     , random_(h.clock().random().fork(6100))
-    , entropy_(random_.fork(1)) {
+    , entropy_(random_.fork(1))
+    , keep_(random_.below(20) == 0 ? archive::for_ever : std::chrono::seconds(random_.between(2, 12))) {
   const plan& p = host_.nodes().the_plan();
   if (p.charter || p.links) return; // these axes set the calendars
   owns_clocks_ = p.lasting != lasting_fault::wrong_clock;
@@ -79,12 +85,14 @@ archives::archives(client_host& h)
 }
 
 void archives::start(coro::time_point until) {
+  samples_end_ = until;
   if (owns_clocks_) host_.spawn([this, until] { return keep_time(until); });
   for (std::uint64_t n = random_.between(1, 2); n != 0; --n) host_.spawn([this, until] { return work(until); });
 }
 
 void archives::set_calendars() {
   const plan& p = host_.nodes().the_plan();
+  host_.clock().set_calendar(client_host::host, calendar_); // objects expire by the archiver's clock too
   for (std::uint64_t id = 1; id <= p.nodes + p.spares; ++id)
     host_.clock().set_calendar(id, calendar_ + (id == 2 ? error_ : 0ms) +
                                        std::chrono::milliseconds(random_.below(skew_ms)));
@@ -118,7 +126,10 @@ coro::task<void> archives::live(std::optional<coro::time_point> until) {
   const archive::archiver_options how{
       .interval = std::chrono::milliseconds(random_.between(100, 700)),
       .snapshot_every = std::chrono::milliseconds(random_.between(500, 8000)),
-      .keep = std::chrono::seconds(random_.below(20)),
+      .keep =
+          until && is_recorded_
+              ? random_.pick(std::array<std::optional<std::chrono::milliseconds>, 4>{keep_, keep_, std::nullopt, 1s})
+              : keep_,
       .timeout = std::chrono::ceil<std::chrono::milliseconds>((is_slow ? 60s : 5s) + 20 * p.log_worker.most)};
   client::client_options way;
   for (const node_id id : host_.nodes().with_data()) way.endpoints.push_back({admin_endpoint_of(id), {}});
@@ -126,7 +137,8 @@ coro::task<void> archives::live(std::optional<coro::time_point> until) {
   client::client& c = host_.open(way);
   cli::command_context context{host_.loop(), host_.network(), entropy_, c, way, how.timeout};
   archive::directory_store plain(disk_, entropy_, "/archive");
-  unreliable_store faulty(host_.loop(), plain, random_.fork(random_.next()));
+  unreliable_store faulty(host_.loop(), plain, random_.fork(random_.next()),
+                          [this](std::string_view path) { check_removal(path); });
   archive::archiver one(
       {host_.loop(), entropy_, c, until ? static_cast<archive::object_store&>(faulty) : plain,
        [&](archive::archiver::backup_sink to) { return cli::download_for_archive(&context, std::move(to)); },
@@ -134,6 +146,7 @@ coro::task<void> archives::live(std::optional<coro::time_point> until) {
       how);
   std::set<std::uint64_t> reported; // the first ones may stem from an earlier life
   const auto is_due = [&] {
+    is_recorded_ = is_recorded_ || one.archived_ms() != 0;
     reported.insert(one.archived_ms() / 1000);
     return until ? host_.clock().now() >= *until : reported.size() > 4;
   };
@@ -142,6 +155,16 @@ coro::task<void> archives::live(std::optional<coro::time_point> until) {
   life.spawn(kill_archiver(&host_.loop(), &life, is_due));
   co_await life.join();
   co_await host_.close(&c);
+}
+
+void archives::check_removal(std::string_view path) {
+  const auto o = archive::object_name::named(path.substr(path.find('/') + 1));
+  if (!o || o->is == archive::object_name::kind::intent || committed_before_.empty()) return;
+  constexpr std::uint64_t sample_age_ms = 100;
+  const auto ahead_ms = static_cast<std::uint64_t>(std::max(error_, 0ms).count());
+  const std::uint64_t latest_ms = committed_before_.rbegin()->first + ahead_ms + sample_age_ms;
+  if (host_.clock().now() < samples_end_ && o->at_ms + static_cast<std::uint64_t>(keep_.count()) > latest_ms)
+    host_.complain("the archive", std::string(path) + " is removed within the retention");
 }
 
 void archives::finish() {

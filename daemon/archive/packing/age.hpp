@@ -1,25 +1,12 @@
 #pragma once
 
-#include "daemon/archive/failure.hpp"
+#include "daemon/archive/packing/age_keys.hpp"
 
-#include <array>
 #include <cstdint>
-#include <optional>
-#include <vector>
 
 namespace quorumd::archive {
 
 /// Files in the format of `age`, version 1, with X25519 keys.
-
-inline constexpr std::string_view age_magic = "age-encryption.org/v1\n";
-
-using age_key = std::array<unsigned char, 32>;
-using age_keys = std::vector<age_key>;
-
-/// Each text is a public key, `age1…`, or a file with one on each line.
-[[nodiscard]] result<age_keys> read_recipients(std::span<const std::string> texts);
-/// Reads files of age-keygen.
-[[nodiscard]] result<age_keys> read_identities(std::span<const std::string> paths);
 
 [[nodiscard]] std::string hmac_sha256(std::string_view key, std::string_view text);
 

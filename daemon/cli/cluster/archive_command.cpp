@@ -11,6 +11,7 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/framework/time_text.hpp"
 
+#include <algorithm>
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
 #include <unistd.h>
@@ -43,16 +44,27 @@ coro::task<int> keep_archiving(command_context* s, const invocation* in, archive
   const archive::result<> last = co_await one.run();
   signals.cancel();
   co_await signals.join();
-  co_return last ? config::exit_code::ok : complain(error(config::exit_code::unavailable, last.error().text));
+  if (last) co_return config::exit_code::ok;
+  const bool is_slip = last.error().is == archive::failure::kind::policy;
+  co_return complain(is_slip ? error_of(last.error()) : error(config::exit_code::unavailable, last.error().text));
 }
 
 int run_archiver(const invocation& in) {
   archive::archiver_options o;
   o.interval = in.duration("interval", o.interval);
-  o.keep = in.has("keep-all") ? std::chrono::milliseconds(0) : in.duration("keep", o.keep);
+  if (in.has("keep")) o.keep = in.duration("keep", {});
+  if (in.has("keep-all")) o.keep = archive::for_ever;
+  o.shortens_retention = in.has("shorten-retention");
+  o.drops_recipients = in.has("drop-recipients");
   if (in.has("snapshot-every")) o.snapshot_every = in.duration("snapshot-every", {});
   if (in.has("keep") && in.has("keep-all"))
     return complain(usage("archive run: --keep and --keep-all exclude each other"));
+  // `snapshot save --keep 14` counts backups, and so do other programs.
+  if (const std::string keep = in.text("keep");
+      in.has("keep") && is_bare_number(keep) && o.keep < std::chrono::hours(1))
+    return complain(
+        usage("archive run: --keep takes a time, and no number of backups. Add a unit, as in --keep " + keep + "d"));
+  if (o.shortens_retention && !in.has("keep")) return complain(usage("archive run: --shorten-retention needs --keep"));
   if (o.interval < std::chrono::milliseconds(100) || o.interval > std::chrono::minutes(2))
     return complain(usage("archive run: --interval must be from 100ms to 2m"));
   auto recipients = archive::read_recipients(in.all("encrypt-to"));
@@ -61,21 +73,32 @@ int run_archiver(const invocation& in) {
   return run_client(in, [&](command_context& s) { return keep_archiving(&s, &in, o); });
 }
 
+void append_policy(json_writer& w, const archive::policy& p) {
+  std::vector<std::string> keys(p.recipients.size());
+  std::ranges::transform(p.recipients, keys.begin(), archive::recipient_text);
+  w.text("cluster", p.cluster_name).texts("recipients", keys);
+  if (p.keep == archive::for_ever)
+    w.key("keep_ms").null();
+  else
+    w.number("keep_ms", static_cast<std::uint64_t>(p.keep.count()));
+}
+
 int print_archive(const std::vector<archive_place::history>& all, bool json) {
-  std::vector<std::vector<std::string>> cells{{"HISTORY", "FROM", "UNTIL", "AGE"}};
+  std::vector<std::vector<std::string>> cells{{"HISTORY", "FROM", "UNTIL", "AGE", "CLUSTER", "KEPT"}};
   json_writer w;
   w.begin_object().key("histories").begin_array();
-  for (const auto& [folder, chains, is_ahead] : all) {
+  for (const auto& [folder, chains, policy, is_ahead] : all) {
     if (is_ahead) remark("history " + folder.name() + " ends in the future, so a clock is or was wrong");
     w.begin_object()
         .text("history", folder.name())
         .number("snapshots", chains.bases().size())
-        .number("pieces", chains.pieces())
-        .key("ranges")
-        .begin_array();
+        .number("pieces", chains.pieces());
+    if (policy) append_policy(w, *policy);
+    w.key("ranges").begin_array();
     for (const archive::time_range& r : chains.ranges()) {
       cells.push_back({folder.name(), coro::utc_text(r.from_ms), coro::utc_text(r.until_ms),
-                       time_since(r.until_ms, coro::steady_clock().calendar_ms())});
+                       time_since(r.until_ms, coro::steady_clock().calendar_ms()), policy ? policy->cluster_name : "-",
+                       policy ? archive::retention_text(policy->keep) : "-"});
       w.begin_object().text("from", cells.back()[1]).text("until", cells.back()[2]).end_object();
     }
     w.end_array().end_object();
@@ -101,7 +124,8 @@ std::string archive_misuse(const invocation& in, const std::string& action) {
   const std::string place = action == "run" ? "to" : "from";
   if (!in.has(place)) return "name the archive with --" + place + " DIRECTORY or --" + place + " s3://BUCKET/PREFIX";
   const std::pair<std::string, std::vector<std::string>> options_of[] = {
-      {"run", {"to", "interval", "snapshot-every", "keep", "keep-all", "encrypt-to"}},
+      {"run",
+       {"to", "interval", "snapshot-every", "keep", "keep-all", "shorten-retention", "encrypt-to", "drop-recipients"}},
       {"status|verify|restore", {"from", "history"}},
       {"verify|restore", {"to-time", "identity"}},
       {"restore", {"keyspace", "format", "force"}}};
@@ -138,9 +162,11 @@ command_spec archive_command() {
                   {"interval", "DURATION", option_kind::duration, "run: store the new writes so often; default 5s"},
                   {"snapshot-every", "DURATION", option_kind::duration, "run: default 6h, or 10m for HotStuff"},
                   {"keep", "DURATION", option_kind::duration,
-                   "run: remove what no restore within this time needs; default 7d"},
+                   "run: remove what no restore within this time needs; default: as before, or 7d"},
                   {"keep-all", "", option_kind::flag, "run: remove nothing"},
+                  {"shorten-retention", "", option_kind::flag, "run: --keep may be shorter than before"},
                   encrypt_option(),
+                  {"drop-recipients", "", option_kind::flag, "run: --encrypt-to may lack earlier keys, or be missing"},
                   {"from", "PLACE", option_kind::text, "the archive to read"},
                   {"to-time", "TIME", option_kind::text,
                    "a time with its zone, or an age such as 10m; default: the end"},
@@ -156,7 +182,7 @@ command_spec archive_command() {
                   {"s3-cacert", "FILE", option_kind::text, "the store's CA; default: AWS_CA_BUNDLE, or the system's"}},
       .details = "  run            store snapshots, and the log of all groups in between, until a signal ends it\n"
                  "  status         list the times that can be restored\n"
-                 "  verify         restore in memory, and compare the state's hash with the member's\n"
+                 "  verify         restore in memory and compare hashes; without --to-time, also read every object\n"
                  "  restore FILE   write a snapshot of the cluster, or with --keyspace of one keyspace\n"
                  "\n"
                  "Only 'run' needs the cluster. Credentials for S3 come from AWS_ACCESS_KEY_ID and\n"

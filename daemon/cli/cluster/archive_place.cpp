@@ -46,7 +46,10 @@ coro::task<result<std::vector<archive_place::history>>> archive_place::histories
     auto found = co_await folder.read_chains();
     if (!found) co_return error_of(found.error());
     const bool is_ahead = found->end_ms() > coro::steady_clock().calendar_ms() + 60'000;
-    if (found->end_ms() != 0) all.push_back({folder, std::move(*found), is_ahead});
+    if (found->end_ms() == 0) continue;
+    auto policy = co_await folder.read_policy();
+    if (!policy) co_return error_of(policy.error());
+    all.push_back({folder, std::move(*found), std::move(*policy), is_ahead});
   }
   if (all.empty())
     co_return error(config::exit_code::unavailable,

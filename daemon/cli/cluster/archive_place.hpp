@@ -15,7 +15,8 @@ class archive_place {
   struct history {
     archive::history_folder folder;
     archive::chains chains;
-    bool is_ahead = false; ///< it ends in the future, so a wrong clock has dated it
+    std::optional<archive::policy> policy; ///< earlier versions record none
+    bool is_ahead = false;                 ///< it ends in the future, so a wrong clock has dated it
   };
 
   [[nodiscard]] static result<std::unique_ptr<archive_place>> open(coro::loop& loop, const invocation& in,

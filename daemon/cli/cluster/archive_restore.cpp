@@ -3,6 +3,8 @@
 #include "config/exit_codes.hpp"
 #include "consensus/types/hex.hpp"
 #include "coro/utc.hpp"
+#include "daemon/archive/object_check.hpp"
+#include "daemon/archive/packing/masked_files.hpp"
 #include "daemon/archive/restoration.hpp"
 #include "daemon/cli/cluster/snapshot_save.hpp"
 #include "daemon/cli/framework/encryption.hpp"
@@ -34,6 +36,15 @@ class stage_bar {
   std::optional<progress_bar> bar_;
 };
 
+/// One cluster writes its histories one after the other. So it never has two for the same seconds, unless its clock
+/// went back. A chain also serves the second after its end, which does not count.
+bool may_be_of_two_clusters(const archive_place::history& a, const archive_place::history& b) {
+  if (a.policy && b.policy && a.policy->cluster_name != b.policy->cluster_name) return true;
+  if (a.chains.bases().empty() || b.chains.bases().empty()) return false;
+  const std::uint64_t both_from_ms = std::max(a.chains.bases().front().seal.at_ms, b.chains.bases().front().seal.at_ms);
+  return both_from_ms + 1000 < std::min(a.chains.end_ms(), b.chains.end_ms());
+}
+
 /// The history that has the time, or else the one that comes closest.
 result<archive_place::history*> history_for(std::vector<archive_place::history>& all, std::uint64_t at_ms) {
   const auto last_good = [at_ms](const archive_place::history& h) { return h.chains.last_good(at_ms).value_or(0); };
@@ -44,21 +55,27 @@ result<archive_place::history*> history_for(std::vector<archive_place::history>&
     return &h != &best && (last_good(h) == at_ms || (!its.empty() && its.front().seal.at_ms >= at_ms &&
                                                      its.front().seal.at_ms < best.chains.end_ms()));
   };
-  if (std::ranges::any_of(all, contradicts) && at_ms != 0)
-    return usage("several histories overlap, because of a wrong clock or another cluster. Choose one with "
+  // The cluster that the operator means may have died long before the time.
+  const auto is_rival = [&](const archive_place::history& h) { return &h != &best && may_be_of_two_clusters(h, best); };
+  if (at_ms != 0 &&
+      (std::ranges::any_of(all, contradicts) || (at_ms != archive::latest && std::ranges::any_of(all, is_rival))))
+    return usage("the archive has several histories, from several clusters or from a wrong clock. Choose one with "
                  "--history: see 'quorumd archive status'");
   if (all.size() > 1)
-    remark("using " + best.folder.name() + ", one of " + grouped(all.size()) +
-           " histories. --history chooses another: see 'quorumd archive status'");
+    remark("using " + best.folder.name() + (best.policy ? " of the cluster " + shown(best.policy->cluster_name) : "") +
+           ", one of " + grouped(all.size()) + " histories. --history chooses another: see 'quorumd archive status'");
   return &best;
 }
 
-result<archive::restoration::options> restore_options(const invocation& in, storage::file_system& files) {
+/// `masked` holds the copy of a snapshot that may be encrypted.
+result<archive::restoration::options> restore_options(const invocation& in, storage::file_system& plain,
+                                                      archive::masked_files& masked) {
   const auto identities = archive::read_identities(in.all("identity"));
   if (!identities) return error_of(identities.error());
   const auto at_ms =
       in.has("to-time") ? parse_past_time(in.text("to-time"), coro::steady_clock().calendar_ms()) : archive::latest;
   if (!at_ms) return at_ms.error();
+  storage::file_system& files = identities->empty() ? plain : masked;
   return archive::restoration::options{.at_ms = *at_ms, .identities = *identities, .scratch = [&files] {
                                          return etcd_files::scratch_file(files, temporary_directory());
                                        }};
@@ -68,8 +85,34 @@ coro::task<archive::result<archive::restored>> restore_with_bar(archive_place::h
                                                                 archive::restoration::options how) {
   stage_bar bar;
   how.progress = [&bar](auto... all) { bar.update(all...); };
-  archive::restoration one(from->folder, std::move(from->chains), std::move(how));
+  archive::restoration one(from->folder, from->chains, std::move(how));
   co_return co_await one.run();
+}
+
+/// A restore reads only the newest snapshot and the pieces after it, but each older object serves some time too.
+coro::task<archive::result<archive::checked_objects>> check_objects(const std::vector<archive_place::history>* all,
+                                                                    const archive::restored* state,
+                                                                    const archive::age_keys* identities) {
+  archive::checked_objects found;
+  for (const archive_place::history& h : *all) {
+    std::vector<archive::object_name> unread = h.chains.contents();
+    std::erase_if(unread, [&](const archive::object_name& o) { return state->objects.contains(o); });
+    stage_bar bar;
+    for (std::size_t n = 0; n != unread.size(); ++n) {
+      bar.update("objects read", static_cast<double>(n) / static_cast<double>(unread.size()), n);
+      const auto read = co_await archive::check_object(h.folder, unread[n], identities, &found);
+      if (!read) co_return read.error();
+    }
+  }
+  co_return found;
+}
+
+void tell_of_objects(const archive::checked_objects& others) {
+  for (const archive::failure& why : others.damage) remark(why.text);
+  if (!others.damage.empty())
+    remark("older times may be lost. Move the damaged objects away, and 'quorumd archive status' lists what remains");
+  if (others.unopened != 0)
+    remark(counted(others.unopened, "older object") + " could not be checked, such as " + others.first_unopened);
 }
 
 int write_restored(const invocation& in, storage::file_system& files, std::unique_ptr<new_file> file,
@@ -87,7 +130,8 @@ int write_restored(const invocation& in, storage::file_system& files, std::uniqu
   return published ? config::exit_code::ok : complain(published.error());
 }
 
-std::string restored_text(const archive::restored& r, const std::string& history, bool json) {
+std::string restored_text(const archive::restored& r, const std::string& history,
+                          const std::optional<archive::checked_objects>& others, bool json) {
   const kv::store& first = *r.groups.front().state.store;
   std::uint64_t keys = first.keys();
   std::uint64_t keyspaces = 1;
@@ -101,7 +145,10 @@ std::string restored_text(const archive::restored& r, const std::string& history
     return "state of " + coro::utc_text(r.complete_ms) + ": revision " + std::to_string(first.current().value()) +
            ", " + counted(keys, "key") + " in " + counted(keyspaces, "keyspace") + "\nreplayed " +
            counted(r.pieces, "piece") + "; the hash equals the member's at the snapshot and at " +
-           counted(r.hashes_compared, "later point") + '\n';
+           counted(r.hashes_compared, "later point") + '\n' +
+           (others && others->sound != 0
+                ? "the checksums of " + counted(others->sound, "further object") + " are right\n"
+                : "");
   json_writer w;
   w.begin_object()
       .text("history", history)
@@ -109,6 +156,10 @@ std::string restored_text(const archive::restored& r, const std::string& history
       .number("revision", first.current().value());
   w.number("keys", keys).number("keyspaces", keyspaces).text("hash", hex64(first.content_hash()));
   w.number("pieces", r.pieces).number("entries", r.entries).number("hashes_compared", r.hashes_compared);
+  if (others)
+    w.number("further_objects_sound", others->sound)
+        .number("further_objects_damaged", others->damage.size())
+        .number("further_objects_unchecked", others->unopened);
   return w.end_object().line();
 }
 
@@ -116,7 +167,8 @@ std::string restored_text(const archive::restored& r, const std::string& history
 
 coro::task<int> restore_archive(const invocation* in, std::vector<archive_place::history> all) {
   storage::posix_files files;
-  const auto how = restore_options(*in, files);
+  archive::masked_files masked(files);
+  const auto how = restore_options(*in, files, masked);
   const bool writes = in->argument_count() == 2;
   // After a disaster, the newest history may be that of an emptied cluster.
   if (writes && all.size() > 1 && !in->has("to-time"))
@@ -144,9 +196,16 @@ coro::task<int> restore_archive(const invocation* in, std::vector<archive_place:
     if (const auto one = state->narrow_to(in->text("keyspace", client::default_keyspace)); !one)
       co_return complain(error_of(one.error()));
   }
+  std::optional<archive::checked_objects> others;
+  if (!writes && how->at_ms == archive::latest) {
+    auto checked = co_await check_objects(&all, &*state, &how->identities);
+    if (!checked) co_return complain(error_of(checked.error()));
+    tell_of_objects(others.emplace(std::move(*checked)));
+  }
   int code = writes ? write_restored(*in, files, std::move(*file), *state) : config::exit_code::ok;
-  if (code == config::exit_code::ok) code = print(restored_text(*state, (*from)->folder.name(), in->json()));
-  co_return writes || (state->damage.empty() && !state->lacks_head) ? code : config::exit_code::corruption;
+  if (code == config::exit_code::ok) code = print(restored_text(*state, (*from)->folder.name(), others, in->json()));
+  const bool is_sound = state->damage.empty() && !state->lacks_head && (!others || others->damage.empty());
+  co_return writes || is_sound ? code : config::exit_code::corruption;
 }
 
 } // namespace quorumd::cli

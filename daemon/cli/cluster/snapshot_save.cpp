@@ -6,6 +6,7 @@
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/types/hex.hpp"
 #include "coro/entropy.hpp"
+#include "daemon/archive/packing/masked_files.hpp"
 #include "daemon/cli/cluster/backup_download.hpp"
 #include "daemon/cli/cluster/backup_folder.hpp"
 #include "daemon/cli/cluster/survivor_backup.hpp"
@@ -38,13 +39,15 @@ struct destination {
   bool for_quorumd = false;                ///< --format names it
   std::unique_ptr<output_stream> stream{}; ///< gets the backup when it is whole and checked
   archive::age_keys recipients{};
+  /// Holds the backup until it is checked. It masks the files of a backup that will be encrypted.
+  storage::file_system* drafts = nullptr;
 
   [[nodiscard]] std::string directory() const {
     if (stream) return temporary_directory();
     return keep == 0 ? storage::parent_of(path) : path;
   }
-  /// The plain text of an encrypted backup never reaches the destination's disk.
-  [[nodiscard]] std::string plain_directory() const { return recipients.empty() ? directory() : temporary_directory(); }
+  /// The destination needs no space for the draft of an encrypted backup.
+  [[nodiscard]] std::string draft_directory() const { return recipients.empty() ? directory() : temporary_directory(); }
 };
 
 /// Reads the whole file again and compares its checksums.
@@ -73,7 +76,7 @@ storage::error of_copy(storage::error e, const backup_download& one) {
 /// Replaces the checked backup by an encrypted copy, if the destination wants one.
 result<void> encrypt_backup(storage::file_system& files, const destination& to, std::unique_ptr<new_file>& backup) {
   if (to.recipients.empty()) return {};
-  const auto plain = files.open(backup->path(), storage::file_system::mode::read);
+  const auto plain = to.drafts->open(backup->path(), storage::file_system::mode::read);
   auto copy = plain ? new_file::create(files, to.directory()) : plain.error();
   if (!copy) return error(config::exit_code::disk, copy.error().message());
   const auto done = encrypt_file(**plain, to.recipients,
@@ -143,7 +146,8 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   client::members_reply cluster;
   if (to->keep != 0) code = co_await ask_cluster(s, &cluster);
   if (code != config::exit_code::ok) co_return code;
-  auto file = new_file::create(*files, to->plain_directory());
+  storage::file_system& drafts = *to->drafts;
+  auto file = new_file::create(drafts, to->draft_directory());
   if (!file) co_return complain(file.error());
   progress_bar bar("bytes", s->loop.now());
   backup_download one(*s, stale, [&](std::string_view bytes, double share) {
@@ -155,11 +159,11 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   if (failed) co_return std::visit([](const auto& e) { return complain(e); }, *failed);
   if (one.is_keyspace() && to->for_quorumd)
     co_return complain(usage("snapshot save: a keyspace is saved only in etcd's format. Leave out --format"));
-  const auto whole = one.is_keyspace() ? verify_keyspace(*files, **file) : verify(*files, **file, !to->for_etcd);
+  const auto whole = one.is_keyspace() ? verify_keyspace(drafts, **file) : verify(drafts, **file, !to->for_etcd);
   if (!whole) co_return complain(of_copy(whole.error(), one));
-  if (to->for_etcd && !one.is_keyspace() && node::knows_keyspaces(*files, (*file)->path()))
+  if (to->for_etcd && !one.is_keyspace() && node::knows_keyspaces(drafts, (*file)->path()))
     remark("etcd's format holds only the keyspace 'default'. Leave out --format for a backup of all keyspaces");
-  if (to->for_etcd && !one.is_keyspace()) file = in_etcd_format(*files, **file, to->plain_directory());
+  if (to->for_etcd && !one.is_keyspace()) file = in_etcd_format(drafts, **file, to->draft_directory());
   if (!file) co_return complain(file.error());
   if (const auto sealed = encrypt_backup(*files, *to, *file); !sealed) co_return complain(sealed.error());
   // A port or a certificate selects a keyspace without its name. Each keyspace shows a cluster id of its own.
@@ -175,11 +179,11 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
 }
 
 int save_survivor(const invocation& in, storage::file_system& files, const destination& to) {
-  auto made = back_up_survivor(files, in.text("data-dir"), to.plain_directory());
+  auto made = back_up_survivor(files, in.text("data-dir"), *to.drafts, to.draft_directory());
   if (!made) return complain(made.error());
-  if (const auto whole = verify(files, *made->file, true); !whole) return complain(whole.error());
+  if (const auto whole = verify(*to.drafts, *made->file, true); !whole) return complain(whole.error());
   if (to.for_etcd) {
-    auto converted = in_etcd_format(files, *made->file, to.plain_directory());
+    auto converted = in_etcd_format(*to.drafts, *made->file, to.draft_directory());
     if (!converted) return complain(converted.error());
     made->file = std::move(*converted);
   }
@@ -231,6 +235,8 @@ int run_save(const invocation& in) {
   if (!recipients) return complain(error_of(recipients.error()));
   to.recipients = std::move(*recipients);
   storage::posix_files files;
+  archive::masked_files masked(files);
+  to.drafts = to.recipients.empty() ? static_cast<storage::file_system*>(&files) : &masked;
   if (to.keep != 0 && in.has("force"))
     return complain(usage("snapshot save: --force only works without --keep, which gives each backup a new name"));
   if (is_stream(to.path)) {

@@ -72,11 +72,11 @@ std::string survivor_backup::report(const std::string& path, bool json) const {
 }
 
 storage::result<survivor_backup> back_up_survivor(storage::file_system& files, const std::string& data_dir,
-                                                  const std::string& directory) {
+                                                  storage::file_system& drafts, const std::string& directory) {
   const reading_lock lock(data_dir);
   if (lock.is_refused())
     return storage::error(storage::error_code::locked, data_dir, "the member still runs. Stop it first");
-  auto file = new_file::create(files, directory);
+  auto file = new_file::create(drafts, directory);
   if (!file) return file.error();
   coro::steady_clock clock;
   progress_bar bar("bytes", clock.now());
@@ -86,7 +86,7 @@ storage::result<survivor_backup> back_up_survivor(storage::file_system& files, c
   const node::member_crypto hashes(tls::ed25519_key::from_seed({}));
   auto found = node::read_survivor(files, hashes, data_dir, {}, progress);
   if (!found) return found.error();
-  if (auto written = write_survivor(files, *found, directory, **file, progress); !written) return written.error();
+  if (auto written = write_survivor(drafts, *found, directory, **file, progress); !written) return written.error();
   const auto& [epoch, at] = found->rank;
   return survivor_backup{.file = std::move(*file),
                          .member = found->member,

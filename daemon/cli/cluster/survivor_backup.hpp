@@ -22,8 +22,10 @@ struct survivor_backup {
   [[nodiscard]] std::string report(const std::string& path, bool json) const;
 };
 
-/// Creates the file in `directory`. Only reads `data_dir`, which may be on a read-only volume.
-[[nodiscard]] storage::result<survivor_backup>
-back_up_survivor(storage::file_system& files, const std::string& data_dir, const std::string& directory);
+/// Creates the file in `directory` of `drafts`. Only reads `data_dir`, which may be on a read-only volume.
+[[nodiscard]] storage::result<survivor_backup> back_up_survivor(storage::file_system& files,
+                                                                const std::string& data_dir,
+                                                                storage::file_system& drafts,
+                                                                const std::string& directory);
 
 } // namespace quorumd::cli

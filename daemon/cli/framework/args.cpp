@@ -104,7 +104,7 @@ error in_command(const command_spec& c, const std::string& what) {
 /// `500ms`, or a number of seconds.
 std::optional<std::chrono::milliseconds> duration_in(std::string_view text) {
   constexpr std::chrono::hours longest{100 * 365 * 24};
-  const bool seconds = !text.empty() && text.find_first_not_of("0123456789.") == std::string_view::npos;
+  const bool seconds = is_bare_number(text);
   const auto parsed = config::parse_duration(std::string(text) + (seconds ? "s" : ""));
   return parsed && seconds && *parsed > longest ? std::nullopt : parsed;
 }
@@ -389,6 +389,10 @@ error no_such_action(const command_spec& command, std::string_view word) {
   }
   return usage(std::string(command.name) + ": expected " + all + ", and got " + shown(word) + suggestion(word, words) +
                " (see 'quorumd help " + std::string(command.name) + "')");
+}
+
+bool is_bare_number(std::string_view text) {
+  return !text.empty() && text.find_first_not_of("0123456789.") == std::string_view::npos;
 }
 
 } // namespace quorumd::cli

@@ -129,4 +129,7 @@ using parsed = std::variant<invocation, help_wanted, version_wanted>;
 /// The error for a word that is not an action of the command, whose first argument lists them.
 [[nodiscard]] error no_such_action(const command_spec& command, std::string_view word);
 
+/// Whether a duration has no unit, and so means seconds.
+[[nodiscard]] bool is_bare_number(std::string_view text);
+
 } // namespace quorumd::cli

@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/encryption.hpp"
 
 #include "config/exit_codes.hpp"
+#include "daemon/archive/packing/age_text.hpp"
 
 namespace quorumd::cli {
 
@@ -13,6 +14,14 @@ archive::result<> read_in_pieces(storage::file& from, const archive::byte_sink& 
     if (!got) return archive::failure::of(got.error());
     if (auto taken = to({piece.data(), *got}); !taken || *got < piece.size()) return taken;
   }
+}
+
+/// Empty if the file cannot be read. Its next reader reports that.
+std::string beginning_of(storage::file& f) {
+  std::string bytes(archive::armor_probe_bytes, '\0');
+  const auto got = f.read(0, std::as_writable_bytes(std::span(bytes)));
+  bytes.resize(got ? *got : 0);
+  return bytes;
 }
 
 } // namespace
@@ -28,16 +37,17 @@ option_spec encrypt_option() {
 error error_of(const archive::failure& f) {
   namespace code = config::exit_code;
   using kind = archive::failure::kind;
+  const bool is_misuse = f.is == kind::usage || f.is == kind::policy;
   return {f.is == kind::damaged   ? code::corruption
-          : f.is == kind::usage   ? code::usage
+          : is_misuse             ? code::usage
           : f.is == kind::version ? code::version
                                   : code::unavailable,
           f.text};
 }
 
 bool is_encrypted(storage::file& f) {
-  std::string head(archive::age_magic.size(), '\0');
-  return storage::read_exactly(f, 0, std::as_writable_bytes(std::span(head))) && head == archive::age_magic;
+  const std::string bytes = beginning_of(f);
+  return bytes.starts_with(archive::age_magic) || archive::has_armor(bytes);
 }
 
 archive::result<> encrypt_file(storage::file& from, const archive::age_keys& recipients, const archive::byte_sink& to) {
@@ -56,7 +66,15 @@ archive::result<> decrypt_file(storage::file& from, const archive::age_keys& ide
   archive::age_decryptor age(identities, [&](std::string_view bytes) {
     return archive::checked(to.write(std::exchange(size, size + bytes.size()), archive::bytes_in(bytes)));
   });
-  const auto copied = read_in_pieces(from, [&](std::string_view bytes) { return age.add(bytes); });
+  const archive::byte_sink decrypt = [&](std::string_view bytes) { return age.add(bytes); };
+  archive::result<> copied;
+  if (archive::has_armor(beginning_of(from))) {
+    archive::armor_decoder armor(decrypt);
+    copied = read_in_pieces(from, [&](std::string_view text) { return armor.add(text); });
+    if (copied) copied = armor.finish();
+  } else {
+    copied = read_in_pieces(from, decrypt);
+  }
   return copied ? age.finish() : copied;
 }
 

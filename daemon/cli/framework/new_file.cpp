@@ -19,14 +19,21 @@ storage::error refused(const char* call, const std::string& path) {
 } // namespace
 
 storage::result<std::unique_ptr<new_file>> new_file::create(storage::file_system& files, const std::string& directory) {
+  const auto adopt = [&](int fd, std::string part) -> storage::result<std::unique_ptr<new_file>> {
+    std::unique_ptr<new_file> made(new new_file(files, directory, fd, std::move(part)));
+    auto content = files.open(made->path_, storage::file_system::mode::write);
+    if (!content) return content.error();
+    made->content_ = std::move(*content);
+    return made;
+  };
   const int nameless = ::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0640);
-  if (nameless >= 0) return std::unique_ptr<new_file>(new new_file(files, directory, nameless, {}));
+  if (nameless >= 0) return adopt(nameless, {});
   if (errno != EOPNOTSUPP && errno != EISDIR && errno != EINVAL) return refused("open", directory);
   for (unsigned n = 0;; ++n) { // a command may have several
     std::string part =
         storage::join(directory, "quorumd-" + std::to_string(::getpid()) + "-" + std::to_string(n) + ".part");
     const int named = ::open(part.c_str(), O_CREAT | O_EXCL | O_RDWR | O_CLOEXEC, 0640);
-    if (named >= 0) return std::unique_ptr<new_file>(new new_file(files, directory, named, std::move(part)));
+    if (named >= 0) return adopt(named, std::move(part));
     if (errno != EEXIST) return refused("open", part);
   }
 }
@@ -44,15 +51,15 @@ new_file::~new_file() {
 }
 
 storage::result<void> new_file::append(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t put = ::pwrite(fd_, bytes.data(), bytes.size(), static_cast<off_t>(size_));
-    if (put < 0 && errno == EINTR) continue;
-    if (put < 0) return refused("write", directory_);
-    size_ += static_cast<std::uint64_t>(put);
-    bytes.remove_prefix(static_cast<std::size_t>(put));
+  storage::result<void> done = content_->write(size_, std::as_bytes(std::span(bytes)));
+  if (done) done = content_->sync();
+  if (done) {
+    size_ += bytes.size();
+    return {};
   }
-  if (::fdatasync(fd_) != 0) return refused("fdatasync", directory_);
-  return {};
+  storage::error why = done.error();
+  why.path = directory_; // the file has no name yet
+  return why;
 }
 
 storage::result<void> new_file::publish(const std::string& name) {

@@ -37,6 +37,7 @@ class new_file {
   int fd_;
   std::string part_; ///< the temporary name; empty: none
   std::string path_;
+  std::unique_ptr<storage::file> content_; ///< opened through `files_`, which may encrypt it
   std::uint64_t size_ = 0;
 };
 

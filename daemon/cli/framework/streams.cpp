@@ -1,7 +1,9 @@
 #include "daemon/cli/framework/streams.hpp"
 
 #include "config/exit_codes.hpp"
+#include "daemon/archive/packing/masked_files.hpp"
 #include "daemon/cli/framework/encryption.hpp"
+#include "daemon/server/options.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -86,6 +88,23 @@ result<std::unique_ptr<etcd_files::snapshot_input>> open_seekable(storage::file_
   return std::make_unique<etcd_files::snapshot_input>(files, name, temporary_directory(), nullptr, std::move(*copy));
 }
 
+/// Decrypts the file, and unpacks what it holds. Neither step leaves plain text on a disk.
+result<std::unique_ptr<storage::file>> masked_copy(storage::file_system& files, storage::file& encrypted,
+                                                   const archive::age_keys& identities, const std::string& name) {
+  const auto no_copy = [](const storage::error& e) {
+    return error(config::exit_code::disk, e.message() + ". Set TMPDIR to another directory");
+  };
+  archive::masked_files masked(files);
+  auto content = etcd_files::scratch_file(masked, temporary_directory());
+  if (!content) return no_copy(content.error());
+  if (const auto done = decrypt_file(encrypted, identities, **content); !done)
+    return error_of({done.error().is, name + ": " + done.error().text});
+  etcd_files::snapshot_input unpacking(masked, name, temporary_directory(), nullptr, std::move(*content));
+  auto unpacked = unpacking.open(name, storage::file_system::mode::read);
+  if (!unpacked) return error(daemon::exit_code_of(unpacked.error()), unpacked.error().message());
+  return std::move(*unpacked);
+}
+
 } // namespace
 
 bool is_stream(const std::string& path) {
@@ -109,10 +128,8 @@ result<std::unique_ptr<etcd_files::snapshot_input>> open_snapshot_input(storage:
   if (!file || !is_encrypted(**file)) return input;
   const auto identities = archive::read_identities(in.all("identity"));
   if (!identities) return error_of(identities.error());
-  auto plain = etcd_files::scratch_file(files, temporary_directory());
-  if (!plain) return error(config::exit_code::disk, plain.error().message() + ". Set TMPDIR to another directory");
-  if (const auto done = decrypt_file(**file, *identities, **plain); !done)
-    return error_of({done.error().is, name + ": " + done.error().text});
+  auto plain = masked_copy(files, **file, *identities, name);
+  if (!plain) return plain.error();
   return std::make_unique<etcd_files::snapshot_input>(files, name, temporary_directory(), nullptr, std::move(*plain));
 }
 

@@ -1,20 +1,13 @@
 #include "transcript.hpp"
 
 #include "tests/model/words.hpp"
+#include "tests/support/transcript_pages.hpp"
 
-#include <sstream>
 #include <stdexcept>
 #include <utility>
 
 namespace quorumd::raft::test {
 namespace {
-
-std::vector<std::string> words_in(const std::string& line) {
-  std::istringstream in(line);
-  std::vector<std::string> words;
-  for (std::string w; in >> w;) words.push_back(w);
-  return words;
-}
 
 std::uint64_t number_in(const std::vector<std::string>& words, std::size_t at) {
   if (at >= words.size()) throw std::runtime_error("a number is missing");
@@ -174,39 +167,13 @@ void transcript::obey(const std::vector<std::string>& words) {
 }
 
 std::string transcript::run(std::string_view page) {
-  std::istringstream in{std::string(page)};
-  std::string out;
-  bool commands = false; ///< in this block
-  bool results = false;
-  const auto end_block = [&] {
-    if (commands) {
-      tell_states();
-      out += "----\n" + std::exchange(told_, {});
-      if (!cluster_->seen.broken().empty()) out += "BROKEN: " + cluster_->seen.broken() + '\n';
-    }
-    commands = results = false;
+  const auto take_results = [this] {
+    tell_states();
+    if (!cluster_->seen.broken().empty()) tell("BROKEN: " + cluster_->seen.broken());
+    return std::exchange(told_, {});
   };
-  std::size_t number = 0;
-  for (std::string line; std::getline(in, line);) {
-    ++number;
-    if (line.empty()) {
-      end_block();
-      out += '\n';
-    } else if (line == "----") {
-      results = true;
-    } else if (!results) {
-      out += line + '\n';
-      if (line.front() == '#') continue;
-      commands = true;
-      try {
-        obey(words_in(line));
-      } catch (const std::exception& e) {
-        throw std::runtime_error("line " + std::to_string(number) + ": " + e.what());
-      }
-    }
-  }
-  end_block();
-  return out;
+  return testing::run_page(
+      page, [this](const auto& words) { obey(words); }, take_results);
 }
 
 } // namespace quorumd::raft::test

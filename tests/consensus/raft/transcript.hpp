@@ -11,8 +11,7 @@
 
 namespace quorumd::raft::test {
 
-/// A page of text with the events of a few bare cores. Empty lines separate its blocks. A block has lines with
-/// commands, `----`, and the results, which run() writes. Lines that begin with `#` are comments.
+/// Runs a transcript (see tests/support/transcript_pages.hpp) of a few bare cores.
 ///
 ///     nodes 5 members 1 2 3      the first command; `+ 4` for learners
 ///     campaign 1 · elect 1       node 1 campaigns · and is elected, after all has settled

@@ -1,0 +1,37 @@
+#include "daemon/archive/core/reporter.hpp"
+
+#include "coro/utc.hpp"
+
+#include <chrono>
+
+namespace quorumd::archive {
+
+namespace {
+
+std::string text_of(duty work) {
+  switch (work) {
+  case duty::copying:
+    return "copying the log";
+  case duty::dating:
+    return "dating the log";
+  case duty::snapshots:
+    return "storing a snapshot";
+  case duty::retention:
+    return "removing old objects";
+  }
+  return {};
+}
+
+} // namespace
+
+void reporter::tell(duty work, const result<>& outcome, coro::time_point now, std::uint64_t archived_ms) {
+  if (outcome) {
+    if (failing_.erase(work) != 0) say(text_of(work) + " works again");
+  } else if (coro::time_point& due = failing_[work]; due <= now) {
+    due = now + std::chrono::minutes(1);
+    say(text_of(work) + " fails, and is retried: " + outcome.error().text +
+        (archived_ms == 0 ? "" : ". The last good time is " + coro::utc_text(archived_ms)));
+  }
+}
+
+} // namespace quorumd::archive
