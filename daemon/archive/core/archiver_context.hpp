@@ -8,7 +8,7 @@
 
 namespace quorumd::archive {
 
-/// What the two state machines of an archiver share.
+/// The two state machines of an archiver share this state.
 struct archiver_context {
   const archiver_options options;
   coro::entropy& ids;
@@ -19,7 +19,7 @@ struct archiver_context {
   std::shared_ptr<branch> current{};
   std::uint64_t archived_ms = 0; ///< the newest time that can be restored; 0: none is known
   coro::time_point next_round_at{};
-  coro::time_point now{}; ///< of the present step
+  coro::time_point now{}; ///< the time of the present step
 
   void tell(duty work, const result<>& outcome) { reports.tell(work, outcome, now, archived_ms); }
 };

@@ -81,7 +81,7 @@ class branch {
   log_tail tail_;
   chain_base base_;
   std::optional<gap_cause> gap_;
-  std::string member_; ///< of the last reply
+  std::string member_; ///< it sent the last reply
   bool round_ended_ = false;
   std::optional<object_name> end_;
   head written_{};

@@ -11,7 +11,7 @@ namespace quorumd::archive {
 inline constexpr std::uint64_t setback_ms_max = 1000;
 inline constexpr const char* clocks_disagree = "the members' clocks disagree: see 'quorumd status'";
 
-/// What an archiver knows of the cluster's time. Its own clock dates no object.
+/// The cluster's time, as the members' replies show it. The archiver's own clock dates no object.
 class cluster_time {
  public:
   /// A command without a time is recent for `settling_time`.

@@ -43,7 +43,7 @@ class log_follower {
     bool seals = false; ///< only a later reply proves that a snapshot is of this history, and bounds its time
     result<> gathered{};
     bool has_more = false;
-    group_id group{}; ///< of the request in flight
+    group_id group{}; ///< the request in flight is for this one
     object_name piece{};
     head offered{};
   };

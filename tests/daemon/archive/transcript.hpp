@@ -30,7 +30,7 @@ class transcript {
     process(const archiver_options& o, coro::entropy& ids)
         : core(o, ids) {}
     archiver_core core;
-    coro::time_point pause_ends; ///< of the snapshots' lane
+    coro::time_point pause_ends; ///< in the snapshots' lane
     bool has_ended = false;
   };
 
