@@ -266,6 +266,7 @@ class Faults(RecoveryTest):
         self.archiver().kill()
         for ahead_s in (3600, 0):
             self.write_with_clock(ahead_s)
+        next_second()  # the first chain also serves the second after its end
         then = next_second()
         self.archiver()
         self.says("stored the snapshot", 2)
