@@ -4,6 +4,6 @@ pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl)
 
 quorumd_library(tls SOURCES authority.cpp chain_rules.cpp context.cpp ed25519.cpp error.cpp handshake_worker.cpp invitation.cpp network.cpp pem.cpp
   secure_stream.cpp server_name.cpp sha256.cpp signature.cpp system_authorities.cpp
-  client_network.cpp culprits.cpp
+  client_network.cpp culprits.cpp md5.cpp
   USES quorumd_types quorumd_metrics quorumd_coro quorumd_wire)
 target_link_libraries(quorumd_tls PRIVATE PkgConfig::OPENSSL)
