@@ -53,7 +53,7 @@ bool names_a_key(std::string_view name) {
   const std::size_t end = name.find('_');
   if (end == std::string_view::npos || end == 0) return false;
   const std::string_view section = name.substr(0, end);
-  return section != "SERVICE" && section != "PORT" && name != "INSECURE_SKIP_VERIFY";
+  return section != "SERVICE" && section != "PORT" && section != "S3" && name != "INSECURE_SKIP_VERIFY";
 }
 
 } // namespace quorumd::config
