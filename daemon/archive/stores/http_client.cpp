@@ -1,119 +1,49 @@
 #include "daemon/archive/stores/http_client.hpp"
 
-#include "coro/task_group.hpp"
-
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
-
 namespace quorumd::archive {
 
-namespace {
-
-namespace http = boost::beast::http;
-
-constexpr std::size_t response_bytes_max = std::size_t{16} * 1024 * 1024;
-
-/// One request and its response.
-class conversation {
- public:
-  conversation(coro::loop& loop, coro::stream& s)
-      : loop_(loop)
-      , stream_(s)
-      , tasks_(loop) {
-    parser_.body_limit(response_bytes_max);
-    parser_.eager(true);
+result<std::unique_ptr<http_client>> http_client::open(http_context with, http_route route) {
+  std::shared_ptr<const tls::live_context> secure;
+  if (route.url.server.scheme == coro::scheme::tls) {
+    auto read = tls::context::load({.authorities = route.authorities, .peer_certificate = tls::demand::required});
+    if (!read) return misused("S3: " + read.error().what());
+    secure = std::make_shared<tls::live_context>(std::move(*read));
   }
+  return std::make_unique<http_client>(with, std::move(route), secure);
+}
 
-  coro::task<result<http_response>> run(std::string_view head, std::string_view body, coro::duration silence_max) {
-    tasks_.spawn(talk(head, body));
-    tasks_.spawn(watch(silence_max));
-    co_await tasks_.join();
-    if (!parser_.is_done()) co_return unavailable(error_.message());
-    co_return http_response{parser_.get().result_int(), std::string(parser_.get()[http::field::etag]),
-                            std::move(parser_.get().body())};
+http_client::http_client(http_context with, http_route route, const std::shared_ptr<const tls::live_context>& secure)
+    : with_(with)
+    , route_(std::move(route))
+    , proxy_(route_.proxy ? std::make_unique<proxy_network>(with.network, *route_.proxy) : nullptr)
+    , network_(proxy_ ? *proxy_ : with.network, secure) {}
+
+failure http_client::failure_of(const boost::system::error_code& why) const {
+  return unavailable(coro::to_string(url().server) +
+                     (route_.proxy ? " through the proxy " + coro::to_string(route_.proxy->server) : "") + ": " +
+                     why.message());
+}
+
+coro::task<result<http_response>> http_client::exchange(http_request request) {
+  request.headers["host"] = url().host();
+  if (proxy_ && url().server.scheme == coro::scheme::plain) {
+    request.target = "http://" + url().host() + request.target;
+    request.headers.merge(proxy_->proxy_headers());
   }
-  [[nodiscard]] bool can_reuse() const {
-    return parser_.is_done() && parser_.keep_alive() && parser_.get().result_int() < 300;
-  }
-
- private:
-  coro::task<void> talk(std::string_view head, std::string_view body) {
-    co_await send(head);
-    co_await send(body);
-    co_await receive(); // also after a failed write, because a server may refuse a request early
-    tasks_.cancel();
-  }
-
-  coro::task<void> send(std::string_view bytes) {
-    while (!bytes.empty()) {
-      const auto n = stream_.write_some(bytes_in(bytes));
-      if (n) {
-        bytes.remove_prefix(*n);
-        moved_bytes_ += *n;
-      } else if (coro::would_block(n.error())) {
-        co_await stream_.writable();
-      } else {
-        break;
-      }
-    }
-  }
-
-  coro::task<void> receive() {
-    std::string unparsed;
-    std::string piece(std::size_t{64} * 1024, '\0');
-    while (!parser_.is_done() && !error_) {
-      const auto n = stream_.read_some(std::as_writable_bytes(std::span(piece)));
-      if (n) {
-        moved_bytes_ += *n;
-        unparsed.append(piece, 0, *n);
-        unparsed.erase(0, parser_.put(boost::asio::buffer(unparsed), error_));
-        if (error_ == http::error::need_more && unparsed.size() < response_bytes_max) error_.clear();
-      } else if (coro::would_block(n.error())) {
-        co_await stream_.readable();
-      } else if (n.error() == boost::asio::error::eof && parser_.got_some()) {
-        parser_.put_eof(error_);
-      } else {
-        error_ = n.error();
-      }
-    }
-  }
-
-  coro::task<void> watch(coro::duration silence_max) {
-    const auto progress = [this] { return std::pair(moved_bytes_, stream_.undelivered_bytes()); };
-    auto seen = progress();
-    for (coro::time_point since = loop_.now(); loop_.now() - since < silence_max;) {
-      // No event tells that the kernel has delivered more bytes.
-      co_await loop_.timers().sleep_for(silence_max / 8);
-      if (const auto now = progress(); std::exchange(seen, now) != now) since = loop_.now();
-    }
-    error_ = boost::asio::error::timed_out;
-    tasks_.cancel();
-  }
-
-  coro::loop& loop_;
-  coro::stream& stream_;
-  coro::task_group tasks_;
-  http::response_parser<http::string_body> parser_;
-  boost::system::error_code error_;
-  std::uint64_t moved_bytes_ = 0;
-};
-
-} // namespace
-
-coro::task<result<http_response>> http_client::exchange(std::string head, std::string_view body) {
   if (idle_.empty()) {
-    auto dialed = co_await network_.connect(loop_, server_, silence_max_);
-    if (!dialed) co_return unavailable(coro::to_string(server_) + ": " + dialed.error().message());
+    auto dialed = co_await network_.connect(with_.loop, url().server, with_.silence_max);
+    if (!dialed) co_return failure_of(dialed.error());
     idle_.push_back(std::move(*dialed));
   }
   std::unique_ptr<coro::stream> stream = std::move(idle_.back());
   idle_.pop_back();
-  conversation one(loop_, *stream);
-  auto response = co_await one.run(head, body, silence_max_);
-  if (one.can_reuse()) idle_.push_back(std::move(stream));
-  if (response) co_return response;
-  idle_.clear(); // the server may have closed them too
-  co_return unavailable(coro::to_string(server_) + ": " + response.error().text);
+  auto response = co_await exchange_on(&with_.loop, stream.get(), std::move(request), with_.silence_max);
+  if (!response) {
+    idle_.clear(); // the server may have closed them too
+    co_return failure_of(response.error());
+  }
+  if (response->keeps_connection) idle_.push_back(std::move(stream));
+  co_return std::move(*response);
 }
 
 } // namespace quorumd::archive

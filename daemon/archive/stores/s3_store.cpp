@@ -1,150 +1,143 @@
 #include "daemon/archive/stores/s3_store.hpp"
 
-#include <absl/strings/str_replace.h>
+#include "wire/tls/md5.hpp"
+
+#include <absl/strings/escaping.h>
 #include <algorithm>
 
 namespace quorumd::archive {
 
 namespace {
 
-constexpr int attempts_max = 4;
-constexpr unsigned range_beyond_end = 416;
-
-/// The contents of all elements with that name. Those that matter here have no attributes, and do not nest.
-std::vector<std::string_view> elements(std::string_view xml, const std::string& name) {
-  const std::string open = '<' + name + '>';
-  std::vector<std::string_view> all;
-  for (std::size_t at = 0; (at = xml.find(open)) != std::string_view::npos;) {
-    xml.remove_prefix(at + open.size());
-    xml.remove_prefix(all.emplace_back(xml.substr(0, xml.find("</" + name + '>'))).size());
-  }
-  return all;
-}
-
-std::string element(std::string_view xml, const std::string& name) {
-  const auto all = elements(xml, name);
-  if (all.empty()) return {};
-  return absl::StrReplaceAll(std::string(all.front()), {{"&lt;", "<"},
-                                                        {"&gt;", ">"},
-                                                        {"&amp;", "&"},
-                                                        {"&quot;", "\""},
-                                                        {"&#34;", "\""},
-                                                        {"&apos;", "'"},
-                                                        {"&#39;", "'"}});
-}
-
 std::string last_step(std::string key) {
   if (key.ends_with('/')) key.pop_back();
   return key.substr(key.rfind('/') + 1);
 }
 
-failure refusal_of(const s3_request& r, const s3_location& at, const http_response& answer) {
-  const std::string code = element(answer.body, "Code");
-  std::string why = code + ": " + element(answer.body, "Message");
-  if (code.empty()) why = answer.body;
-  return {code == "NoSuchKey" ? failure::kind::missing : failure::kind::unavailable,
-          r.method + ' ' + at.host + at.root + r.key + ": status " + std::to_string(answer.status) + ' ' +
-              why.substr(0, 300) + (answer.status / 100 == 3 ? " Check --s3-region" : "")};
+/// A store that ignores the request's `encoding-type` omits it from the page.
+std::string listed_name(const xml_element& page, std::string key) {
+  if (page["EncodingType"].text != "url") return last_step(std::move(key));
+  std::ranges::replace(key, '+', ' ');
+  return last_step(percent_decoded(key));
+}
+
+/// A bucket with Object Lock demands a checksum. Every store knows MD5, while some refuse the newer ones.
+http_headers checksum_header(std::string_view body) {
+  const std::string sum = tls::md5(body);
+  if (sum.empty()) return {};
+  return {{"content-md5", absl::Base64Escape(sum)}};
 }
 
 } // namespace
 
-coro::task<result<http_response>> s3_store::call(s3_request r) {
-  for (int attempt = 1;; ++attempt) {
-    const auto by = find_credentials();
-    if (!by) co_return by.error();
-    auto answer = co_await http_.exchange(signed_head(r, at_, *by, loop_.timers().the_clock().calendar_ms()), r.body);
-    // The end of a multipart upload may fail after its status was sent.
-    const bool failed_late =
-        answer && answer->status == 200 && r.method == "POST" && !element(answer->body, "Code").empty();
-    if (answer && !failed_late &&
-        (answer->status / 100 == 2 || (answer->status == range_beyond_end && !r.range.empty())))
-      co_return answer;
-    const bool may_pass = !answer || failed_late || answer->status >= 500 || answer->status == 408 ||
-                          answer->status == 429 || element(answer->body, "Code") == "RequestTimeout";
-    if (!may_pass || attempt == attempts_max) co_return answer ? refusal_of(r, at_, *answer) : answer.error();
-    // An overloaded store needs a growing pause.
-    co_await loop_.timers().sleep_for(std::chrono::milliseconds(25 << (2 * attempt)));
-  }
+failure s3_store::bad_answer(const std::string& how) const {
+  return unavailable(at_.route.url.host() + ' ' + how);
 }
 
-coro::task<result<>> s3_store::order(s3_request r) {
-  const bool removes = r.method == "DELETE";
-  const auto answer = co_await call(std::move(r));
-  co_return answer || (removes && answer.error().is == failure::kind::missing) ? result<>() : answer.error();
+coro::task<result<xml_element>> s3_store::ask(s3_request r) {
+  const auto answer = co_await client_->call(std::move(r));
+  if (!answer) co_return answer.error();
+  co_return parse_xml(answer->body).value_or(xml_element{});
+}
+
+coro::task<result<>> s3_store::erase(s3_request r) {
+  const auto answer = co_await client_->call(std::move(r));
+  co_return answer || answer.error().is == failure::kind::missing ? result<>() : answer.error();
 }
 
 coro::task<result<>> s3_store::list(std::string folder, std::string after, visitor visit) {
-  s3_request r{
-      .method = "GET",
-      .query = {{"list-type", "2"}, {"delimiter", "/"}, {"prefix", at_.prefix + folder + (folder.empty() ? "" : "/")}}};
+  // Without the encoding, a foreign key with a control character makes the page invalid XML.
+  s3_request r{.method = "GET", .query = {{"list-type", "2"}, {"delimiter", "/"}, {"encoding-type", "url"}}};
+  r.query["prefix"] = at_.prefix + folder + (folder.empty() ? "" : "/");
   if (!after.empty()) r.query["start-after"] = r.query["prefix"] + after;
   for (;;) {
-    const auto page = co_await call(r);
-    if (!page) co_return page.error();
-    if (page->body.find("</ListBucket") == std::string::npos)
-      co_return unavailable(at_.host + " sends no listing of a bucket. Check --s3-endpoint and --s3-style");
-    for (const std::string_view item : elements(page->body, folder.empty() ? "CommonPrefixes" : "Contents"))
-      visit(last_step(element(item, folder.empty() ? "Prefix" : "Key")));
-    if (element(page->body, "IsTruncated") != "true") co_return result<>();
-    const std::string next = element(page->body, "NextContinuationToken");
+    const auto answer = co_await ask(r);
+    if (!answer) co_return answer.error();
+    const xml_element& page = *answer;
+    if (!page.name.starts_with("ListBucket"))
+      co_return bad_answer("sends no listing of a bucket. Check --s3-endpoint and --s3-style");
+    for (const xml_element& item : page.children)
+      if (item.name == (folder.empty() ? "CommonPrefixes" : "Contents"))
+        visit(listed_name(page, item[folder.empty() ? "Prefix" : "Key"].text));
+    if (page["IsTruncated"].text != "true") co_return result<>();
+    const std::string& next = page["NextContinuationToken"].text;
     if (next.empty() || std::exchange(r.query["continuation-token"], next) == next)
-      co_return unavailable(at_.host + " does not continue its listing");
+      co_return bad_answer("does not continue its listing");
   }
 }
 
 coro::task<result<std::string>> s3_store::read(std::string name, std::uint64_t offset) {
-  const s3_request r{.method = "GET",
-                     .key = at_.prefix + name,
-                     .range = "bytes=" + std::to_string(offset) + '-' + std::to_string(offset + part_bytes - 1)};
-  auto answer = co_await call(r);
+  s3_request r{.method = "GET", .key = at_.prefix + name};
+  r.headers["range"] = "bytes=" + std::to_string(offset) + '-' + std::to_string(offset + part_bytes - 1);
+  auto answer = co_await client_->call(std::move(r));
   if (!answer) co_return answer.error();
-  if (answer->status == range_beyond_end) co_return std::string();
+  if (answer->status == 416) co_return std::string();
   if (answer->status == 200)
     co_return answer->body.substr(std::min<std::uint64_t>(offset, answer->body.size()), part_bytes);
+  if (answer->body.size() > part_bytes) co_return bad_answer("sends more than the requested range");
   co_return std::move(answer->body);
 }
 
 coro::task<result<>> s3_store::write(upload* to, std::string_view part, bool is_last) {
-  s3_request put{.method = "PUT", .key = at_.prefix + to->name, .body = part};
-  if (to->id.empty() && is_last) co_return co_await order(put);
-  s3_request post{.method = "POST", .key = put.key, .query = {{"uploads", ""}}};
-  if (to->id.empty()) {
-    const auto begun = co_await call(post);
-    if (!begun) co_return begun.error();
-    to->id = element(begun->body, "UploadId");
-    if (to->id.empty()) co_return unavailable(at_.host + " begins no multipart upload");
+  s3_request put{.method = "PUT", .key = at_.prefix + to->name, .headers = checksum_header(part), .body = part};
+  if (to->id.empty() && is_last) {
+    put.headers.insert(at_.encryption.begin(), at_.encryption.end());
+    const auto stored = co_await client_->call(std::move(put));
+    co_return stored ? result<>() : stored.error();
   }
-  put.query = post.query = {{"uploadId", to->id}};
-  const std::string number = put.query["partNumber"] = std::to_string(to->parts.size() + 1);
-  const auto stored = co_await call(put);
-  if (!stored) co_return stored.error();
-  to->parts.push_back("<Part><PartNumber>" + number + "</PartNumber><ETag>" + stored->etag + "</ETag></Part>");
+  if (to->id.empty()) {
+    const auto begun = co_await begin_upload(to);
+    if (!begun) co_return begun;
+  }
+  put.query = {{"uploadId", to->id}, {"partNumber", std::to_string(to->parts.size() + 1)}};
+  const auto stored = co_await client_->call(std::move(put));
+  if (!stored) co_return unavailable(stored.error().text); // a lost upload is no missing object
+  to->parts.push_back(stored->etag);
   if (!is_last) co_return result<>();
-  std::string all = "<CompleteMultipartUpload>";
-  for (const std::string& receipt : to->parts) all += receipt;
-  post.body = all += "</CompleteMultipartUpload>";
-  const auto ended = co_await call(post);
-  if (!ended) co_return ended.error();
-  co_return element(ended->body, "ETag").empty() ? unavailable(at_.host + " does not confirm the upload") : result<>();
+  co_return co_await complete_upload(to, part);
+}
+
+coro::task<result<>> s3_store::begin_upload(upload* to) {
+  const s3_request r{
+      .method = "POST", .key = at_.prefix + to->name, .query = {{"uploads", ""}}, .headers = at_.encryption};
+  const auto begun = co_await ask(r);
+  if (!begun) co_return begun.error();
+  to->id = (*begun)["UploadId"].text;
+  co_return to->id.empty() ? bad_answer("begins no multipart upload") : result<>();
+}
+
+coro::task<result<>> s3_store::complete_upload(const upload* to, std::string_view last_part) {
+  std::string parts = "<CompleteMultipartUpload>";
+  for (std::size_t number = 0; const std::string& etag : to->parts)
+    parts +=
+        "<Part><PartNumber>" + std::to_string(++number) + "</PartNumber><ETag>" + xml_escaped(etag) + "</ETag></Part>";
+  parts += "</CompleteMultipartUpload>";
+  const s3_request r{.method = "POST", .key = at_.prefix + to->name, .query = {{"uploadId", to->id}}, .body = parts};
+  const auto ended = co_await ask(r);
+  if (ended) co_return (*ended)["ETag"].text.empty() ? bad_answer("does not confirm the upload") : result<>();
+  if (ended.error().is != failure::kind::missing) co_return ended.error();
+  // The store also knows no such upload if an earlier attempt has completed it, and its response was lost.
+  const auto stored = co_await read(to->name, (to->parts.size() - 1) * part_bytes);
+  co_return stored&&* stored == last_part ? result<>() : unavailable(ended.error().text);
 }
 
 coro::task<result<>> s3_store::remove(std::string name) {
-  return order({.method = "DELETE", .key = at_.prefix + name});
+  return erase({.method = "DELETE", .key = at_.prefix + name});
 }
 
 coro::task<result<std::vector<upload>>> s3_store::unfinished(std::string folder) {
   const s3_request r{.method = "GET", .query = {{"uploads", ""}, {"prefix", at_.prefix + folder + '/'}}};
-  const auto page = co_await call(r);
+  const auto page = co_await ask(r);
   if (!page) co_return page.error();
+  if (page->name.empty()) co_return bad_answer("sends no listing of uploads");
   std::vector<upload> all;
-  for (const std::string_view item : elements(page->body, "Upload"))
-    all.push_back({folder + '/' + last_step(element(item, "Key")), element(item, "UploadId")});
+  for (const xml_element& item : page->children)
+    if (item.name == "Upload") all.push_back({folder + '/' + last_step(item["Key"].text), item["UploadId"].text});
   co_return all;
 }
 
 coro::task<result<>> s3_store::abandon(upload u) {
-  return order({.method = "DELETE", .key = at_.prefix + u.name, .query = {{"uploadId", u.id}}});
+  return erase({.method = "DELETE", .key = at_.prefix + u.name, .query = {{"uploadId", u.id}}});
 }
 
 } // namespace quorumd::archive

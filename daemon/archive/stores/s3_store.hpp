@@ -1,20 +1,17 @@
 #pragma once
 
-#include "daemon/archive/stores/http_client.hpp"
 #include "daemon/archive/stores/object_store.hpp"
-#include "daemon/archive/stores/s3_account.hpp"
+#include "daemon/archive/stores/s3_client.hpp"
+#include "daemon/archive/stores/xml.hpp"
 
 namespace quorumd::archive {
 
-/// Keeps the objects under a prefix of a bucket. Each request reads the credentials again, so their files may be
-/// renewed.
+/// Keeps the objects under a prefix of a bucket.
 class s3_store final : public object_store {
  public:
-  /// The network adds TLS if the location needs it.
-  s3_store(coro::loop& loop, coro::network& network, s3_location at, coro::duration silence_max)
-      : loop_(loop)
-      , at_(std::move(at))
-      , http_(loop, network, at_.server, silence_max) {}
+  explicit s3_store(std::unique_ptr<s3_client> client)
+      : client_(std::move(client))
+      , at_(client_->location()) {}
 
   coro::task<result<>> list(std::string folder, std::string after, visitor visit) override;
   coro::task<result<std::string>> read(std::string name, std::uint64_t offset) override;
@@ -24,13 +21,15 @@ class s3_store final : public object_store {
   coro::task<result<>> abandon(upload u) override;
 
  private:
-  /// Repeats the request a few times after a passing failure.
-  [[nodiscard]] coro::task<result<http_response>> call(s3_request r);
-  [[nodiscard]] coro::task<result<>> order(s3_request r);
+  /// Returns the root of the response's document, or an empty element if it has none.
+  [[nodiscard]] coro::task<result<xml_element>> ask(s3_request r);
+  [[nodiscard]] coro::task<result<>> erase(s3_request r);
+  [[nodiscard]] coro::task<result<>> begin_upload(upload* to);
+  [[nodiscard]] coro::task<result<>> complete_upload(const upload* to, std::string_view last_part);
+  [[nodiscard]] failure bad_answer(const std::string& how) const;
 
-  coro::loop& loop_;
-  const s3_location at_;
-  http_client http_;
+  const std::unique_ptr<s3_client> client_;
+  const s3_location& at_;
 };
 
 } // namespace quorumd::archive

@@ -23,17 +23,10 @@ result<std::unique_ptr<archive_place>> archive_place::open(coro::loop& loop, con
     place->store_ = std::make_unique<archive::directory_store>(place->files_, place->entropy_, where);
     return place;
   }
-  const auto at = archive::locate_s3(where, given);
-  if (const auto by = at ? archive::find_credentials() : at.error(); !by) return error_of(by.error());
-  std::shared_ptr<tls::live_context> secure;
-  if (at->server.scheme == coro::scheme::tls) {
-    auto read = tls::context::load({.authorities = at->authorities, .peer_certificate = tls::demand::required});
-    if (!read) return usage("S3: " + read.error().what());
-    secure = std::make_shared<tls::live_context>(std::move(*read));
-  }
-  place->network_.emplace(place->plain_, secure);
-  place->store_ = std::make_unique<archive::s3_store>(loop, *place->network_, *at,
-                                                      in.duration("timeout", std::chrono::seconds(15)));
+  const archive::http_context with{loop, place->network_, in.duration("timeout", std::chrono::seconds(15))};
+  auto client = archive::s3_client::open(with, place->entropy_, where, given);
+  if (!client) return error_of(client.error());
+  place->store_ = std::make_unique<archive::s3_store>(std::move(*client));
   return place;
 }
 

@@ -5,7 +5,6 @@
 #include "coro/entropy.hpp"
 #include "daemon/archive/history_folder.hpp"
 #include "daemon/cli/framework/args.hpp"
-#include "wire/tls/client_network.hpp"
 
 namespace quorumd::cli {
 
@@ -28,8 +27,7 @@ class archive_place {
   std::string where_;
   storage::posix_files files_;
   coro::system_entropy entropy_;
-  coro::asio_network plain_;
-  std::optional<tls::client_network> network_;
+  coro::asio_network network_;
   std::unique_ptr<archive::object_store> store_;
 };
 

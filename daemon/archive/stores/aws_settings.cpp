@@ -1,0 +1,66 @@
+#include "daemon/archive/stores/aws_settings.hpp"
+
+#include "coro/text_file.hpp"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
+#include <algorithm>
+#include <unistd.h>
+
+namespace quorumd::archive {
+
+namespace {
+
+/// AWS's SDK for Go removes one pair of quotes, so files that work with Terraform or Velero may have them.
+std::string without_quotes(const std::string& value) {
+  const bool is_quoted =
+      (value.starts_with('"') || value.starts_with('\'')) && value.size() >= 2 && value.back() == value.front();
+  return is_quoted ? value.substr(1, value.size() - 2) : value;
+}
+
+} // namespace
+
+aws_settings aws_settings::read() {
+  aws_settings s;
+  for (char** each = environ; *each != nullptr; ++each) {
+    const std::pair<std::string, std::string> one = absl::StrSplit(*each, absl::MaxSplits('=', 1));
+    s.variables.emplace(one.first, absl::StripAsciiWhitespace(one.second));
+  }
+  const std::string folder = s.variable("HOME") + "/.aws/";
+  for (const std::string& path : {first_given({s.variable("AWS_CONFIG_FILE"), folder + "config"}),
+                                  first_given({s.variable("AWS_SHARED_CREDENTIALS_FILE"), folder + "credentials"})})
+    if (const auto text = coro::read_text_file(path, std::size_t{1} << 20))
+      s.add_profile(*text, first_given({s.variable("AWS_PROFILE"), "default"}));
+  return s;
+}
+
+void aws_settings::add_profile(const std::string& text, const std::string& name) {
+  for (bool is_chosen = false; const auto whole : absl::StrSplit(text, '\n')) {
+    const std::string line(absl::StripAsciiWhitespace(absl::StripPrefix(whole, "\xef\xbb\xbf")));
+    if (line.starts_with('['))
+      is_chosen = line.starts_with('[' + name + ']') || line.starts_with("[profile " + name + ']');
+    const std::size_t at = line.find('=');
+    if (!is_chosen || at == std::string::npos) continue;
+    const std::string key = absl::AsciiStrToLower(absl::StripAsciiWhitespace(line.substr(0, at)));
+    const std::string value(absl::StripAsciiWhitespace(line.substr(at + 1)));
+    // The quotes of a command belong to its words.
+    profile[key] = key == "credential_process" ? value : without_quotes(value);
+  }
+}
+
+std::string aws_settings::variable(const std::string& name) const {
+  const auto found = variables.find(name);
+  return found == variables.end() ? "" : found->second;
+}
+
+std::string aws_settings::in_profile(const std::string& name) const {
+  const auto found = profile.find(name);
+  return found == profile.end() ? "" : found->second;
+}
+
+std::string first_given(std::initializer_list<std::string> all) {
+  const auto* const found = std::ranges::find_if(all, [](const std::string& s) { return !s.empty(); });
+  return found == all.end() ? "" : *found;
+}
+
+} // namespace quorumd::archive

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <initializer_list>
+#include <map>
+#include <string>
+
+namespace quorumd::archive {
+
+/// The environment and the chosen profile of AWS's tools, as they were at one moment.
+struct aws_settings {
+  std::map<std::string, std::string> variables{};
+  std::map<std::string, std::string> profile{};
+
+  /// Reads the environment and the two files. A file that cannot be read counts as empty. Blocking.
+  [[nodiscard]] static aws_settings read();
+  /// Adds the settings of the profile `name` from the text of a file. They replace earlier ones.
+  void add_profile(const std::string& text, const std::string& name);
+
+  /// Both return an empty text for a name that is not set.
+  [[nodiscard]] std::string variable(const std::string& name) const;
+  [[nodiscard]] std::string in_profile(const std::string& name) const;
+};
+
+/// The first text that is not empty.
+[[nodiscard]] std::string first_given(std::initializer_list<std::string> all);
+
+} // namespace quorumd::archive

@@ -1,0 +1,51 @@
+#include "daemon/archive/stores/s3_signature.hpp"
+
+#include "consensus/types/hex.hpp"
+#include "coro/utc.hpp"
+#include "daemon/archive/packing/age.hpp"
+#include "wire/tls/sha256.hpp"
+
+#include <absl/strings/str_split.h>
+
+namespace quorumd::archive {
+
+namespace {
+
+std::string sha256_hex(std::string_view bytes) {
+  tls::sha256 sum;
+  sum.add(bytes);
+  return hex_of_bytes(sum.digest());
+}
+
+} // namespace
+
+http_request signed_request(const s3_request& r, const s3_location& at, const s3_credentials& by,
+                            std::uint64_t unix_ms) {
+  std::string now = coro::utc_text(unix_ms);
+  std::erase_if(now, [](char c) { return c == '-' || c == ':'; });
+  const std::string path = percent_encoded(at.root + r.key, "-._~/");
+  const std::string query = query_text(r.query);
+  const std::string body_hash = sha256_hex(r.body);
+
+  http_request out{r.method, path + (query.empty() ? "" : "?") + query, r.headers, r.body};
+  out.headers.insert({{"host", at.route.url.host()}, {"x-amz-content-sha256", body_hash}, {"x-amz-date", now}});
+  if (!by.token.empty()) out.headers["x-amz-security-token"] = by.token;
+  std::string canonical = r.method + '\n' + path + '\n' + query + '\n';
+  std::string names;
+  for (const auto& [name, value] : out.headers) {
+    canonical += name + ':' + value + '\n';
+    names += (names.empty() ? "" : ";") + name;
+  }
+  canonical += '\n' + names + '\n' + body_hash;
+
+  const std::string scope = now.substr(0, 8) + '/' + at.region + "/s3/aws4_request";
+  std::string key = "AWS4" + by.secret;
+  for (const auto step : absl::StrSplit(scope, '/')) key = hmac_sha256(key, std::string(step));
+  const std::string signature =
+      hmac_sha256(key, "AWS4-HMAC-SHA256\n" + now + '\n' + scope + '\n' + sha256_hex(canonical));
+  out.headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + by.id + '/' + scope + ", SignedHeaders=" + names +
+                                 ", Signature=" + hex_of_bytes(signature);
+  return out;
+}
+
+} // namespace quorumd::archive
