@@ -1,7 +1,7 @@
 # Tests of real etcd clients with real clusters. Each is a Python program. If its client is missing on this machine, it
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advice advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
-               health host
+               archive_s3_mocks health host
                hotstuff_ledger
                archive archive_rollback archive_s3 auto_join backups busy_clients helm undo
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
@@ -22,7 +22,7 @@ set_tests_properties(clients/as_etcd clients/backups clients/console clients/hot
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
   clients/archive clients/archive_rollback clients/helm clients/runbooks clients/starts
   PROPERTIES TIMEOUT 900)
-set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
+set_tests_properties(clients/archive_s3_mocks clients/leadership PROPERTIES TIMEOUT 900)
 if(NOT QUORUMD_SANITIZE)
   set_property(TEST clients/advice clients/archive clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
 endif()

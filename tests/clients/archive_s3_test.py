@@ -3,6 +3,7 @@
 import http.server
 import os
 import pathlib
+import re
 import signal
 import socket
 import subprocess
@@ -13,6 +14,7 @@ import urllib.request
 
 from archive_rig import RecoveryTest
 from cluster import QUORUMD, eventually, free_port, freeze, need, run
+from sites_rig import enter_namespace
 
 MINIO = os.environ.get("MINIO") or str(pathlib.Path(__file__).resolve().parents[2] / "build/minio/bin/minio")
 USER, SECRET = "tester", "a/secret+word"
@@ -56,9 +58,10 @@ class S3(RecoveryTest):
             self.port = probe.getsockname()[1]
         self.minio = self.spawn([MINIO, "server", "--quiet", "--certs-dir", folder, "--address", f"127.0.0.1:{self.port}", folder / "data"],
                                 env={"HOME": folder, "MINIO_ROOT_USER": USER, "MINIO_ROOT_PASSWORD": SECRET, "MINIO_BROWSER": "off",
-                                     "MINIO_UPDATE": "off", "MINIO_DOMAIN": "store.test"}, stderr=subprocess.DEVNULL)
+                                     "MINIO_UPDATE": "off", "MINIO_DOMAIN": "store.test", "MINIO_KMS_SECRET_KEY": f"key:{'A' * 43}="},
+                                stderr=subprocess.DEVNULL)
         (folder / "credentials").write_text(f"[default]\r\naws_access_key_id = {USER}\r\naws_secret_access_key={SECRET}\r\n")
-        for name in [name for name in os.environ if name.startswith("AWS_")]:
+        for name in [name for name in os.environ if name.startswith(("AWS_", "QUORUMD_S3_")) or name.lower().endswith("_proxy")]:
             del os.environ[name]
         self.url = f"{scheme}://127.0.0.1:{self.port}"
         os.environ.update(AWS_SHARED_CREDENTIALS_FILE=str(folder / "credentials"), AWS_CONFIG_FILE=os.devnull, AWS_ENDPOINT_URL=self.url)
@@ -134,6 +137,22 @@ class S3(RecoveryTest):
             "unshare", "-rm", "sh", "-c", f'mount --bind {self.c.file("hosts")} /etc/hosts && exec "$@"', "sh", QUORUMD, "archive", "verify",
             "--from", self.place, "--s3-style", "virtual", "--s3-endpoint", f"http://store.test:{self.port}"]).stdout)
 
+    def test_a_bucket_with_object_lock_and_server_side_encryption(self):
+        self.begin()
+        self.serve("http")
+        def curl(path, *words):
+            return run(["curl", "-fsS", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{USER}:{SECRET}", *words, self.url + path]).stdout
+        curl("/locked", "-X", "PUT", "-d", "", "-H", "x-amz-bucket-object-lock-enabled: true")
+        self.place = "s3://locked"
+        os.environ.update(QUORUMD_S3_SSE="aws:kms", QUORUMD_S3_KMS_KEY="key")
+        self.fill("a/", 1200, 10_000)  # several parts
+        self.archiver()
+        self.assertEqual(self.verified()["keys"], 1200)
+        names = re.findall("<Key>(.*?)</Key>", curl("/locked"))
+        self.assertGreaterEqual(len(names), 3)
+        for name in names:
+            self.assertIn("x-amz-server-side-encryption: aws:kms", curl(f"/locked/{name}", "-I").lower())
+
     def test_a_full_store_and_a_silent_one(self):
         self.begin()
         self.serve("http")
@@ -154,5 +173,6 @@ class S3(RecoveryTest):
 
 
 if __name__ == "__main__":
-    need(MINIO)
+    need(MINIO, "unshare", "ip")
+    enter_namespace()
     unittest.main()
