@@ -371,7 +371,7 @@ http:
   # blocks web pages whose own host name was pointed at this node.
   host_whitelist: []
   # Serves profiles of this process under /debug/pprof/ on the client port, to every client that reaches it.
-  # listen.metrics and the admin socket always serve them. (false, true)
+  # listen.metrics and the admin socket need no such setting. (false, true)
   pprof: false
 
 # The addresses that select a keyspace.

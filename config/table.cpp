@@ -358,7 +358,7 @@ const key_spec key_specs[] = {
      "pages whose own host name was pointed at this node"},
     {"http.pprof", CHOICE(http.pprof, "switch", switch_words),
      "Serves profiles of this process under /debug/pprof/ on the client port, to every client that reaches it. "
-     "listen.metrics and the admin socket always serve them"},
+     "listen.metrics and the admin socket need no such setting"},
 
     {"keyspaces.ports", list_value{AT(keyspaces.ports), "NAME=URL", "[blue=http://127.0.0.1:2479]", true},
      "Further addresses for clients, each for one keyspace, as NAME=URL. Use the same port on every member. Those with "

@@ -12,7 +12,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from cluster import QUORUMD, Cluster, eventually, need, run
+from cluster import QUORUMD, Cluster, eventually, free_port, need, run
 
 need("etcdctl", "openssl")
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -188,6 +188,24 @@ class Guards(unittest.TestCase):
             c.start(i)
         eventually(lambda: watch.poll() is not None or sees("after"), patience=60)
         self.assertIsNone(watch.poll(), out.read_text(encoding="utf-8"))
+
+    def test_with_users_the_metrics_port_gives_profiles_only_to_localhost(self):
+        port = free_port("127.0.0.1")
+        c = self.cluster = Cluster("guards", nodes=1, settings=(f"listen.metrics=127.0.0.1:{port}",))
+        self.addCleanup(c.close)
+
+        def status(source, path):
+            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=30, source_address=(source, 0))
+            self.addCleanup(connection.close)
+            connection.request("GET", path)
+            return connection.getresponse().status
+
+        self.assertEqual(status("127.0.0.6", "/debug/pprof/cmdline"), 200)
+        self.guard()
+        for page in ("cmdline", "heap?seconds=1", "profile?seconds=1"):
+            self.assertEqual(status("127.0.0.6", f"/debug/pprof/{page}"), 403)
+        self.assertEqual(status("127.0.0.6", "/metrics"), 200)
+        self.assertEqual(status("127.0.0.1", "/debug/pprof/cmdline"), 200)
 
     def test_second_routes(self):
         c = self.begin("http.pprof=true")

@@ -92,8 +92,13 @@ pprof_target timed(client::profile_kind what, std::string_view query, std::chron
 
 pprof_page pprof_needs_root() {
   return {.status = 403,
-          .body = "unless authentication is known to be off, profiles are taken at listen.metrics, or with 'quorumd "
-                  "profile' on the admin socket\n"};
+          .body = "authentication is on, or this node cannot tell yet. Run 'quorumd profile' on its admin socket, or "
+                  "ask listen.metrics from 127.0.0.1\n"};
+}
+
+/// Other loopback addresses do not count, because a service mesh forwards remote callers from 127.0.0.6.
+bool is_localhost(std::string_view client) {
+  return client.starts_with("127.0.0.1:") || client.starts_with("[::1]:");
 }
 
 /// Whether some members with data answered, and each says that authentication is off.
@@ -154,7 +159,7 @@ void pprof_endpoint::serve(const request& r) {
   if (o.admin && !kv::decide(*o.admin, kv::action::maintain))
     return respond_with_page(
         client_, r.id, {.status = 403, .body = "profiles need the level operate in admin.users or admin.groups\n"});
-  if (o.only_watched || o.admin) return serve_permitted(r);
+  if (o.admin || (o.only_watched && is_localhost(service_.client()))) return serve_permitted(r);
   const node::auth_view& auth = service_.node().auth();
   if (auth.needs_users()) return respond_with_page(client_, r.id, pprof_needs_root());
   if (auth.known()) return serve_permitted(r);
