@@ -57,7 +57,8 @@ EXPOSE 2379 2380
 CMD ["/usr/local/bin/etcd"]
 
 FROM program
-USER quorumd
+# A kubelet can verify runAsNonRoot only for a number.
+USER 990:990
 VOLUME /var/lib/quorumd
 EXPOSE 2379 2380
 STOPSIGNAL SIGTERM

@@ -81,7 +81,9 @@ spec:
             - {name: run, mountPath: /run/quorumd}
       volumes: [{name: run, emptyDir: {}}]
   volumeClaimTemplates:
-    - metadata: {name: data}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 8Gi}}
