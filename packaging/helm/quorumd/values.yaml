@@ -1,18 +1,26 @@
 # docs/getting-started/helm.md shows how to use these values.
+
+# The name of the StatefulSet and the service. Choose it at the first installation. By default it is the release's name,
+# and a subchart's service is RELEASE-quorumd.
+name: ""
+
 image:
   repository: quorumd
   tag: "" # default: the chart's version
+  pullPolicy: "" # Always, IfNotPresent or Never
   pullSecrets: []
 
 replicas: 3
 # New replicas join, and a member with a lost volume replaces itself. It needs tls.secret.
 autoJoin: false
+# Hooks refuse an upgrade that would delete a member's pod or never end, and remove the members that a rollback drops.
+checkMembers: true
 
 # The quota becomes two thirds of the memory limit, at most 2GiB.
 resources:
   requests: {cpu: 250m, memory: 1Gi}
   limits: {memory: 3Gi}
-# For the archiver, and for the container that adds the users.
+# For the archiver, the container that adds the users, and the hook.
 sidecarResources:
   requests: {cpu: 10m, memory: 32Mi}
   limits: {memory: 256Mi}
@@ -32,6 +40,21 @@ auth:
   secret: ""
   # Each has a name, and key prefixes under read, write or readwrite. With `certificate: true`, it has no password.
   users: []
+
+service:
+  annotations: {}
+
+# Only members reach the peer port. The lists are the `from` of a NetworkPolicy, but an empty list admits nobody.
+networkPolicy:
+  enabled: false
+  clients: [{podSelector: {}}] # the pods of this namespace
+  metrics: [{namespaceSelector: {}}] # the pods of all namespaces
+
+# The pods get no token for Kubernetes' API.
+serviceAccount:
+  create: false
+  name: "" # default: the service's name with `create`, and otherwise the namespace's default account
+  annotations: {} # with `create`
 
 serviceMonitor:
   enabled: false
@@ -55,8 +78,13 @@ extraVolumes: []
 extraVolumeMounts: [] # in every container
 # No two members share a value of this node label. "" lets them share a node.
 topologyKey: kubernetes.io/hostname
+affinity: {} # in addition to topologyKey
+topologySpreadConstraints: []
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 990

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Functions for the containers beside a member.
+# Functions for the containers of a member's pod.
 
 # A pod restarts a container that ends. As the first process, the shell would ignore SIGTERM without a trap.
 trap 'exit 0' TERM
@@ -21,6 +21,20 @@ retry() {
 
 admin() {
   quorumd --socket /run/quorumd/admin.sock "$@"
+}
+
+# bootstrap DATA_DIR: begins a cluster of one, which a node with cluster.auto_join refuses to do.
+# Only the admin socket is reachable meanwhile, so the pod does not become ready.
+bootstrap() {
+  if [ -e "$1/identity" ]; then return; fi
+  quorumd serve --config /etc/quorumd/quorumd.yaml --set cluster.auto_join=false \
+    --set listen.client=127.0.0.1:2379 --set listen.metrics=127.0.0.1:2381 &
+  until admin health >/dev/null 2>&1; do
+    kill -0 $!
+    sleep 1
+  done
+  kill $!
+  wait $!
 }
 
 # add_user NAME [--no-password]

@@ -1,9 +1,34 @@
+{{/*
+'helm upgrade --reuse-values' keeps the defaults of the earlier chart. So every template must work without the values
+that came after 0.7.0. Under 'helm template', every run is an installation, and lookup finds nothing.
+*/}}
+
+{{/* The name of the StatefulSet. The names of members, claims and certificates depend on it, so it must never change. */}}
+{{- define "quorumd.name" -}}
+{{ .Values.name | default .Release.Name }}
+{{- end }}
+
+{{/* The name of the other objects. A parent chart may give the release's name to its own. A running service keeps its name. */}}
+{{- define "quorumd.objectName" -}}
+{{- $selector := lookup "v1" "Service" .Release.Namespace .Release.Name | dig "spec" "selector" dict }}
+{{- if or .Values.name (not (contains "/charts/" .Template.BasePath)) (eq (get $selector "app.kubernetes.io/name") "quorumd") }}
+{{- include "quorumd.name" . }}
+{{- else }}
+{{- printf "%s-%s" .Release.Name .Chart.Name | lower | trunc 63 | trimSuffix "-" }}
+{{- end }}
+{{- end }}
+
 {{- define "quorumd.labels" -}}
-{app.kubernetes.io/name: quorumd, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+{app.kubernetes.io/name: quorumd, app.kubernetes.io/instance: {{ include "quorumd.name" . | quote }}}
+{{- end }}
+
+{{/* The pod of the member check must not match the selectors of the members. */}}
+{{- define "quorumd.checkLabels" -}}
+{app.kubernetes.io/name: quorumd-check, app.kubernetes.io/instance: {{ include "quorumd.name" . | quote }}}
 {{- end }}
 
 {{- define "quorumd.domain" -}}
-{{ .Release.Name }}-members.{{ .Release.Namespace }}.svc
+{{ include "quorumd.name" . }}-members.{{ .Release.Namespace }}.svc
 {{- end }}
 
 {{/* A list as words of a shell command. */}}
@@ -11,14 +36,15 @@
 {{ range . }} '{{ kindIs "float64" . | ternary (int64 .) . | toString | replace "'" "'\\''" }}'{{ end }}
 {{- end }}
 
-{{- define "quorumd.config" -}}
+{{- define "quorumd.baseConfig" -}}
+{{- $name := include "quorumd.name" . -}}
 node: {data_dir: /var/lib/quorumd/data}
 cluster:
-  name: {{ printf "%s.%s" .Release.Name .Release.Namespace | trunc 64 | quote }}
+  name: {{ printf "%s.%s" $name .Release.Namespace | trunc 64 | quote }}
   auto_join: {{ .Values.autoJoin }}
   members:
     {{- range until (int (max 1 .Values.replicas)) }}
-    {{ $.Release.Name }}-{{ . }}: {{ $.Release.Name }}-{{ . }}.{{ include "quorumd.domain" $ }}:2380
+    {{ $name }}-{{ . }}: {{ $name }}-{{ . }}.{{ include "quorumd.domain" $ }}:2380
     {{- end }}
 listen: {client: "*:2379", peer: "*:2380", metrics: "*:2381", admin: /run/quorumd/admin.sock}
 {{- if .Values.auth.secret }}
@@ -38,17 +64,67 @@ tls:
 {{- end }}
 {{- end }}
 
-{{/* The fields that all containers share. It ends with the list of mounts. */}}
-{{- define "quorumd.container" -}}
+{{/* The text of quorumd.yaml. */}}
+{{- define "quorumd.config" -}}
+{{ mergeOverwrite (include "quorumd.baseConfig" . | fromYaml) .Values.config | toYaml }}
+{{- end }}
+
+{{/* "true" if this text of quorumd.yaml has cluster.auto_join, and otherwise empty. */}}
+{{- define "quorumd.joins" -}}
+{{ if fromYaml . | dig "cluster" "auto_join" false | toString | eq "true" }}true{{ end }}
+{{- end }}
+
+{{/* The fields that the members' pods share with the pod of the member check. */}}
+{{- define "quorumd.pod" -}}
+enableServiceLinks: false # their variables could begin with QUORUMD_
+automountServiceAccountToken: false
+securityContext: {{ toJson .Values.podSecurityContext }}
+imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{/* The user's affinity, and the rule that keeps the members apart. */}}
+{{- define "quorumd.affinity" -}}
+{{- $affinity := .Values.affinity | default dict | deepCopy }}
+{{- with .Values.topologyKey }}
+{{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- $apart := dict "topologyKey" . "labelSelector" (dict "matchLabels" (include "quorumd.labels" $ | fromYaml)) }}
+{{- $anti := $affinity.podAntiAffinity | default dict }}
+{{- $_ := set $affinity "podAntiAffinity" (set $anti $required (append (get $anti $required | default list) $apart)) }}
+{{- end }}
+{{- toJson $affinity }}
+{{- end }}
+
+{{/* Empty: the namespace's default account. */}}
+{{- define "quorumd.serviceAccount" -}}
+{{- with .Values.serviceAccount }}
+{{- .name | default (.create | default false | ternary (include "quorumd.objectName" $) "") }}
+{{- end }}
+{{- end }}
+
+{{/* The fields that all containers share. */}}
+{{- define "quorumd.image" -}}
 image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
-env:
-  - {name: QUORUMD_NODE_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-  - {name: QUORUMD_ADVERTISE_CLIENT, value: "$(QUORUMD_NODE_NAME).{{ include "quorumd.domain" . }}:2379"}
-  - {name: QUORUMD_ADVERTISE_PEER, value: "$(QUORUMD_NODE_NAME).{{ include "quorumd.domain" . }}:2380"}
+{{- with .Values.image.pullPolicy }}
+imagePullPolicy: {{ . }}
+{{- end }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* The fields that the containers of a member's pod share. It ends with the list of mounts. */}}
+{{- define "quorumd.container" -}}
+{{ include "quorumd.image" . }}
+env:
+  - {name: QUORUMD_NODE_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: QUORUMD_ADVERTISE_CLIENT, value: "$(QUORUMD_NODE_NAME).{{ include "quorumd.domain" . }}:2379"}
+  - {name: QUORUMD_ADVERTISE_PEER, value: "$(QUORUMD_NODE_NAME).{{ include "quorumd.domain" . }}:2380"}
 volumeMounts:
   - {name: config, mountPath: /etc/quorumd}
   - {name: run, mountPath: /run/quorumd}

@@ -1,11 +1,21 @@
+{{- $objectName := include "quorumd.objectName" . }}
+{{- $config := include "quorumd.config" . -}}
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: {{ .Release.Name }}, labels: {{ include "quorumd.labels" . }}}
+metadata: {name: {{ $objectName }}, labels: {{ include "quorumd.labels" . }}}
 data:
   quorumd.yaml: |
-    {{- mergeOverwrite (include "quorumd.config" . | fromYaml) .Values.config | toYaml | nindent 4 }}
+    {{- $config | nindent 4 }}
   tasks.sh: |
     {{- .Files.Get "files/tasks.sh" | trim | nindent 4 }}
+  {{- /* Only a release that begins as one replica with autoJoin may bootstrap. Any other has lost its volume. */}}
+  {{- $isNew := and .Release.IsInstall (not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" (include "quorumd.name" .)))) }}
+  {{- $wasNew := lookup "v1" "ConfigMap" .Release.Namespace $objectName | dig "data" "bootstrap.sh" "" }}
+  {{- if and (include "quorumd.joins" $config) (eq (int .Values.replicas) 1) (or $isNew $wasNew) }}
+  bootstrap.sh: |
+    . /etc/quorumd/tasks.sh
+    bootstrap {{- include "quorumd.words" (list (fromYaml $config).node.data_dir) }}
+  {{- end }}
   {{- if .Values.auth.secret }}
   users.sh: |
     . /etc/quorumd/tasks.sh

@@ -1,3 +1,6 @@
+{{- $name := include "quorumd.name" . }}
+{{- $objectName := include "quorumd.objectName" . }}
+{{- $joins := include "quorumd.config" . | include "quorumd.joins" }}
 {{- $labels := include "quorumd.labels" . }}
 {{- $shared := include "quorumd.container" . | indent 10 | trim }}
 {{- $done := "{exec: {command: [test, -e, /run/quorumd/done]}, periodSeconds: 2, timeoutSeconds: 5}" }}
@@ -6,53 +9,67 @@
 {{- if and $restores .Release.IsUpgrade }}
 {{- fail "a restore needs 'helm install' and empty volumes. Afterwards uninstall it, and install without the restore" }}
 {{- end }}
-{{- $claim := printf "data-%s-0" .Release.Name }}
-{{- if and .Values.autoJoin .Release.IsInstall (eq (int .Values.replicas) 1) (not $restores) (not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim)) }}
-{{- fail "install one replica without autoJoin. Set it with 'helm upgrade' before you raise replicas" }}
-{{- end }}
 {{- if gt (int .Values.replicas) 15 }}
 {{- fail "a cluster has at most 15 members" }}
 {{- end }}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
-{{- if and (not $.Values.autoJoin) .spec.replicas (ne (int .spec.replicas) (int $.Values.replicas)) }}
-{{- fail "a change of replicas needs autoJoin" }}
-{{- else if and $.Values.replicas (gt (sub .spec.replicas $.Values.replicas) 1) }}
-{{- fail "lower replicas by one at a time, each after 'quorumd member remove'. Otherwise the majority is at risk" }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  {{- if and (not $.Values.autoJoin) .spec.replicas (ne (int .spec.replicas) (int $.Values.replicas)) }}
+    {{- fail "a change of replicas needs autoJoin. Set it in an upgrade of its own, and change replicas when that has ended" }}
+  {{- end }}
+  {{- /* A rolling update waits for the new pods, and these wait for a leader that has autoJoin. */}}
+  {{- if and (lt (int .spec.replicas) (int $.Values.replicas)) (dig "metadata" "annotations" "quorumd/auto-join" "" .spec.template) }}
+    {{- range $ordinal := until (int .spec.replicas) }}
+      {{- with lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $ordinal) }}
+        {{- if not (dig "metadata" "annotations" "quorumd/auto-join" "" .) }}
+          {{- fail (printf "%s has not restarted with autoJoin yet. Wait for 'kubectl rollout status statefulset/%s', then raise replicas" .metadata.name $name) }}
+        {{- end }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- else }}
+  {{- if and .Release.IsUpgrade (not (contains "/charts/" .Template.BasePath)) }}
+    {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+      {{- if eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name }}
+        {{- fail (printf "another name would begin an empty cluster. Keep name=%s" .metadata.name) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
 {{- end }}
+{{- $annotations := dict "kubectl.kubernetes.io/default-container" "quorumd" }}
+{{- $podValues := omit .Values "replicas" "serviceMonitor" "service" "networkPolicy" "checkMembers" }}
+{{- $_ := set $annotations "checksum/config" (toJson $podValues | print .Chart.Version | sha256sum) }}
+{{- if $joins }}
+{{- $_ := set $annotations "quorumd/auto-join" "true" }}
 {{- end -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {name: {{ .Release.Name }}, labels: {{ $labels }}}
+metadata: {name: {{ $objectName }}, labels: {{ $labels }}}
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {{ $labels }}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: {{ .Release.Name }}, labels: {{ $labels }}}
+metadata: {name: {{ $name }}, labels: {{ $labels }}}
 spec:
-  serviceName: {{ .Release.Name }}-members
+  serviceName: {{ $name }}-members
   replicas: {{ .Values.replicas }}
   podManagementPolicy: Parallel # the first member is not ready without the others
   selector: {matchLabels: {{ $labels }}}
   template:
     metadata:
-      labels: {{ $labels }}
-      annotations:
-        kubectl.kubernetes.io/default-container: quorumd
-        checksum/config: {{ omit .Values "replicas" "serviceMonitor" | toJson | print .Chart.Version | sha256sum | quote }}
+      labels: {{ merge (fromYaml $labels) (.Values.podLabels | default dict) | toJson }}
+      annotations: {{ merge $annotations (.Values.podAnnotations | default dict) | toJson }}
     spec:
-      enableServiceLinks: false # their variables could begin with QUORUMD_
-      automountServiceAccountToken: false
-      securityContext: {{ toJson .Values.podSecurityContext }}
-      imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
-      {{- with .Values.topologyKey }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - {topologyKey: {{ . }}, labelSelector: {matchLabels: {{ $labels }}}}
+      {{- include "quorumd.pod" . | nindent 6 }}
+      {{- with include "quorumd.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      {{- with include "quorumd.affinity" . | fromJson }}
+      affinity: {{ toJson . }}
+      {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints: {{ toJson . }}
       {{- end }}
       containers:
         - name: quorumd
@@ -63,7 +80,15 @@ spec:
           envFrom: {{ $variables }}
           readinessProbe: {{ $done }}
         {{- else }}
+          {{- if $joins }}
+          # The command does not depend on replicas, so that scaling restarts no member.
+          command:
+            - sh
+            - -ec
+            - "[ ! -e /etc/quorumd/bootstrap.sh ] || . /etc/quorumd/bootstrap.sh; exec quorumd serve --config /etc/quorumd/quorumd.yaml"
+          {{- else }}
           command: [quorumd, serve, --config, /etc/quorumd/quorumd.yaml]
+          {{- end }}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -88,19 +113,21 @@ spec:
         {{- end }}
         {{- end }}
       volumes:
-        - {name: config, configMap: {name: {{ .Release.Name }}}}
+        - {name: config, configMap: {name: {{ $objectName }}}}
         - {name: run, emptyDir: {}}
         - {name: scratch, emptyDir: {}}
-        {{- range $name, $secret := dict "tls" .Values.tls.secret "passwords" .Values.auth.secret }}
+        {{- range $volume, $secret := dict "tls" .Values.tls.secret "passwords" .Values.auth.secret }}
         {{- if $secret }}
-        - {name: {{ $name }}, secret: {secretName: {{ quote $secret }}, defaultMode: 288}} # mode 0440
+        - {name: {{ $volume }}, secret: {secretName: {{ quote $secret }}, defaultMode: 288}} # mode 0440
         {{- end }}
         {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
-    - metadata: {name: data}
+    - apiVersion: v1 # the API server adds these two, and Argo CD would report the difference
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: {{ .Values.storage.size }}}}

@@ -1,14 +1,21 @@
+{{- $name := include "quorumd.name" . }}
+{{- $objectName := include "quorumd.objectName" . }}
 {{- $labels := include "quorumd.labels" . -}}
 apiVersion: v1
 kind: Service
-metadata: {name: {{ .Release.Name }}, labels: {{ $labels }}}
+metadata:
+  name: {{ $objectName }}
+  labels: {{ $labels }}
+  {{- with (.Values.service).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   selector: {{ $labels }}
   ports: [{name: client, port: 2379}]
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: {{ .Release.Name }}-members, labels: {{ $labels }}}
+metadata: {name: {{ $name }}-members, labels: {{ $labels }}}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true # a member becomes ready only after it has found the others
@@ -18,12 +25,12 @@ spec:
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata: {name: {{ .Release.Name }}, labels: {{ merge (fromYaml $labels) .Values.serviceMonitor.labels | toJson }}}
+metadata: {name: {{ $objectName }}, labels: {{ merge (fromYaml $labels) .Values.serviceMonitor.labels | toJson }}}
 spec:
   selector: {matchLabels: {{ $labels }}}
   jobLabel: app.kubernetes.io/name # docs/monitoring/alerts.yml expects this job, and the label `cluster`
   endpoints:
     - port: metrics
       interval: {{ .Values.serviceMonitor.interval }}
-      relabelings: [{targetLabel: cluster, replacement: "{{ .Release.Name }}.{{ .Release.Namespace }}"}]
+      relabelings: [{targetLabel: cluster, replacement: "{{ $name }}.{{ .Release.Namespace }}"}]
 {{- end }}
