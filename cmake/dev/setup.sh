@@ -21,7 +21,7 @@ test_packages=(age zstd curl openssl procps python3-cryptography python3-etcd3 p
 lint_packages=(clang-format-16 clang-tidy-16 shellcheck pyflakes3 mypy)
 # Real clients and their dependencies. Without them, the tests in tests/clients are skipped.
 client_packages=("${test_packages[@]}" chromium etcd-server golang-go golang-etcd-server-dev libgrpc++-dev nghttp2-client
-  patroni postgresql prometheus vde-wirefilter vdeplug)
+  patroni postgresql prometheus vde-wirefilter vdeplug python3-yaml containerd containernetworking-plugins iptables runc)
 # The rivals of ./dev bench peers, and the clients of the benchmarks.
 peer_packages=(etcd-server linux-perf nghttp2-client zookeeper libraft-dev libuv1-dev golang-go golang-github-hashicorp-raft-dev
   golang-github-hashicorp-raft-boltdb-dev)
@@ -56,6 +56,7 @@ setup_clients() {
   from_conda minio minio minio-server
   from_conda helm helm kubernetes-helm
   from_conda kubernetes-1.34 kube-apiserver kubernetes-{server,client}=1.34
+  from_conda coredns coredns coredns
 }
 
 # from_conda FOLDER PROGRAM PACKAGE ...: installs the packages in build/FOLDER, unless the program is there.

@@ -3,7 +3,7 @@
 foreach(client advice advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                health host
                hotstuff_ledger
-               archive archive_rollback archive_s3 auto_join backups busy_clients helm undo
+               archive archive_rollback archive_s3 auto_join backups busy_clients helm helm_template undo
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
                large_answers lock long_life memory_limit
                leadership hotstuff_uplinks restarts
@@ -20,9 +20,10 @@ endforeach()
 # These need time on a busy machine.
 set_tests_properties(clients/as_etcd clients/backups clients/console clients/hotstuff clients/mirror clients/mirror_random
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
-  clients/archive clients/archive_rollback clients/helm clients/runbooks clients/starts
+  clients/archive clients/archive_rollback clients/runbooks clients/starts
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
+set_tests_properties(clients/helm PROPERTIES TIMEOUT 2400)
 if(NOT QUORUMD_SANITIZE)
   set_property(TEST clients/advice clients/archive clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
 endif()

@@ -19,8 +19,8 @@ class ApiServer:
         self.process = None
         (store.folder / "tokens").write_text("token,admin,1,system:masters\n")
 
-    def start(self):
-        """Without its watch cache, every list and watch reaches the store."""
+    def start(self, *more):
+        """Without its watch cache, every list and watch reaches the store. Flags in `more` override those below."""
         s, tls = self.store, self.tls
         flags = f"""--etcd-servers={s.urls()} --etcd-cafile={tls}/ca.crt --etcd-certfile={tls}/root.crt
             --etcd-keyfile={tls}/root.key --etcd-compaction-interval=15s --watch-cache=false --event-ttl=5s
@@ -29,7 +29,7 @@ class ApiServer:
             --service-account-key-file={tls}/root.crt --service-account-signing-key-file={tls}/root.key
             --advertise-address={s.ip} --endpoint-reconciler-type=none --service-cluster-ip-range=198.51.100.0/24"""
         with open(s.folder / "apiserver.log", "ab") as log:
-            self.process = subprocess.Popen([f"{self.programs}/kube-apiserver", *flags.split()], stdout=log, stderr=log)
+            self.process = subprocess.Popen([f"{self.programs}/kube-apiserver", *flags.split(), *more], stdout=log, stderr=log)
         eventually(lambda: self.ask("GET", "/readyz") and self.ask("GET", "/api/v1/namespaces/default"), patience=120)
 
     def kill(self):
