@@ -49,8 +49,8 @@ quorumd_library(api
           etcd/event_encoder.cpp etcd/large_write.cpp etcd/lease_pages.cpp etcd/grpc_status.cpp etcd/grpc_text.cpp
           etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/requests.cpp etcd/responses.cpp
           etcd/staging.cpp etcd/watch_stream.cpp etcd/plain_streams.cpp http_response.cpp
-          early_probe.cpp client_survey.cpp request_log.cpp traffic_sketch.cpp
-  USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
+          early_probe.cpp early_status.cpp client_survey.cpp request_log.cpp traffic_sketch.cpp
+  USES quorumd_health quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace quorumd_link_marks quorumd_ledger quorumd_tls quorumd_node_state
        quorumd_node_common quorumd_protocol)
 target_link_libraries(quorumd_api PRIVATE quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)

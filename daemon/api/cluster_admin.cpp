@@ -1,5 +1,7 @@
 #include "daemon/api/cluster_admin.hpp"
 
+#include "daemon/health/alarms.hpp"
+#include "daemon/health/assessment.hpp"
 #include "daemon/node/keyspace/accounts/operators.hpp"
 #include "daemon/node/keyspace/tenants/catalog_service.hpp"
 #include "daemon/node/state/audit_events.hpp"
@@ -96,6 +98,7 @@ client::status_row cluster_admin::own_status() const {
   client::status_row row = keyspace_.cluster().own_status();
   hide_hashes(row);
   hide_tenants(row);
+  hide_conditions(row);
   return row;
 }
 
@@ -105,8 +108,40 @@ void cluster_admin::collect_status(node::status_receiver done) const {
       hide_hashes(row);
       hide_tenants(row);
     }
+    add_assessment(rows);
+    for (client::status_row& row : rows) hide_conditions(row);
     done(rows);
   });
+}
+
+/// The member's monitor sees only `default`, so it cannot date the conditions of another keyspace.
+void cluster_admin::add_assessment(std::vector<client::status_row>& rows) const {
+  const auto own = std::ranges::find(rows, keyspace_.member(), &client::status_row::id);
+  if (own == rows.end()) return; // it was removed
+  std::vector<health::condition> all = health::assess(rows, own->name);
+  if (!keyspace_.id()) keyspace_.conditions().date(all, own->calendar_ms);
+  own->assessed = std::move(all);
+}
+
+void cluster_admin::hide_conditions(client::status_row& row) const {
+  const health::audience caller = may_see_tenants()  ? health::audience::operators
+                                  : may_inspect(row) ? health::audience::monitors
+                                                     : health::audience::everybody;
+  health::conceal(row.reported, caller);
+  if (row.assessed) health::conceal(*row.assessed, caller);
+}
+
+bool cluster_admin::may_see_tenants() const {
+  const kv::store& s = keyspace_.store();
+  if (node::caller_of(by_).how != kv::caller::kind::member && !keyspace_.accounts().view().known()) return false;
+  return !node::is_unproven(s, by_) && s.allows(node::caller_of(by_), kv::action::inspect);
+}
+
+/// A member that does not know the users believes a row that says that authentication is off.
+bool cluster_admin::may_inspect(const client::status_row& row) const {
+  const kv::caller who = node::caller_of(by_);
+  if (who.how == kv::caller::kind::member) return true;
+  return keyspace_.accounts().view().known() ? bool(keyspace_.store().allows(who, kv::action::inspect)) : row.open;
 }
 
 /// The ports name keyspaces, so they need the same right as the list of keyspaces.
@@ -118,12 +153,9 @@ void cluster_admin::hide_tenants(client::status_row& row) const {
   row.routes->default_certificates.clear();
 }
 
-/// The hashes tell about all keys, so they need the right to inspect. A member that does not know the users shows only
-/// those of members that say that authentication is off.
+/// The hashes tell about all keys, so they need the right to inspect.
 void cluster_admin::hide_hashes(client::status_row& row) const {
-  const kv::caller who = node::caller_of(by_);
-  if (who.how == kv::caller::kind::member) return;
-  if (keyspace_.accounts().view().known() ? bool(keyspace_.store().allows(who, kv::action::inspect)) : row.open) return;
+  if (may_inspect(row)) return;
   row.marks.clear();
   for (client::group_report& g : row.further) g.marks.clear();
   row.keys_hash = 0;
@@ -134,11 +166,11 @@ std::vector<cluster_admin::alarm> cluster_admin::alarms() const {
   const node_id self = own.id;
   std::set<node_id> corrupt;
   for (const auto& [id, why] : keyspace_.cluster().corrupt_members()) corrupt.insert(id);
-  if (!keyspace_.corrupt().empty()) corrupt.insert(self);
-  for (const client::group_report& g : own.further)
-    if (!g.corrupt.empty()) corrupt.insert(self);
   std::vector<alarm> all;
-  if (keyspace_.is_full()) all.push_back({self, alarm::cause::no_space});
+  for (const health::raised_alarm& a : health::alarms_of(own, {})) {
+    if (a.what == health::alarm::corrupt) corrupt.insert(self);
+    if (a.what == health::alarm::no_space && !a.is_of_tenant) all.push_back({self, alarm::cause::no_space});
+  }
   for (const node_id id : corrupt) all.push_back({id, alarm::cause::corrupt});
   return all;
 }
@@ -222,7 +254,7 @@ void cluster_admin::read_dated_log(const client::log_request& r, cluster_id clus
       return done({.error = wire::request_errc::denied, .text = allowed.error().message()});
     if (!r.after && services_.keyspaces != nullptr)
       keyspace_.accounts().guard().audit(by_, node::audit_of(kv::action::copy_state));
-    keyspace_.note_archived(r.archived_ms);
+    keyspace_.note_archiver(r);
     const node::membership& members = keyspace_.state().members();
     a.reply.unix_ms = asked_ms;
     a.reply.latest_ms = keyspace_.calendar().latest_ms;

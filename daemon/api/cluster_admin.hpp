@@ -82,6 +82,10 @@ class cluster_admin {
 
  private:
   void read_dated_log(const client::log_request& r, cluster_id cluster, node::log_receiver done) const;
+  [[nodiscard]] bool may_inspect(const client::status_row& row) const;
+  [[nodiscard]] bool may_see_tenants() const;
+  void add_assessment(std::vector<client::status_row>& rows) const;
+  void hide_conditions(client::status_row& row) const;
   void hide_hashes(client::status_row& row) const;
   void hide_tenants(client::status_row& row) const;
 

@@ -26,6 +26,7 @@ class follower {
   /// Adds its knowledge to the row of its prefix. The row of a copy in this cluster has the mark's already.
   void describe(client::link_row& row) const;
   [[nodiscard]] bool works() const { return rule_.mode() != client::link_mode::cut_off; }
+  [[nodiscard]] bool is_refused() const { return rule_.is_refused(); }
   /// Sends the site's report over this link's connection. False: there is none.
   [[nodiscard]] bool carry(const client::site_row& report);
   [[nodiscard]] coro::task<void> stop();

@@ -133,6 +133,7 @@ void links::describe(const direction& d, client::link_row& row) const {
   row.standby = !followers_.contains(d) || (!works_here(d) && runner != nullptr);
   if (!followers_.contains(d)) return;
   followers_.at(d)->describe(row);
+  row.is_stopped = row.is_stopped || (!row.standby && followers_.at(d)->is_refused());
   if (row.standby) row.mode = runner->row_of(d)->mode;
   if (row.note.empty()) row.note = survey_.leaders_trouble(d);
 }

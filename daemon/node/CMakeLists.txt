@@ -12,5 +12,5 @@ add_subdirectory(control)
 
 quorumd_library(node
   SOURCES node.cpp
-  USES quorumd_coro quorumd_node_common quorumd_node_control quorumd_node_group quorumd_node_hotstuff
+  USES quorumd_health quorumd_coro quorumd_node_common quorumd_node_control quorumd_node_group quorumd_node_hotstuff
        quorumd_node_keyspace quorumd_node_raft quorumd_node_state quorumd_storage quorumd_types quorumd_wire)

@@ -15,6 +15,7 @@ node::node(node_options o, environment s)
     : options_(std::move(o))
     , outside_(s) {
   options_.group.memory = std::make_shared<memory_budget>(options_.self.name, outside_.heap);
+  options_.group.conditions = std::make_shared<health::board>();
   set_memory_limit(options_.memory_bytes);
 }
 

@@ -61,6 +61,7 @@ class node {
   /// Replaces node_options::memory_bytes. From any thread.
   void set_memory_limit(std::uint64_t bytes) { options_.group.memory->heap().set_limit(bytes); }
   [[nodiscard]] memory_budget& memory() const { return *options_.group.memory; }
+  [[nodiscard]] health::board& conditions() const { return *options_.group.conditions; }
 
   // --- from any loop ---
   /// The first group, which is the way to `default`.

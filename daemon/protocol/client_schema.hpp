@@ -96,6 +96,13 @@ void fill(schema::MembersReply::Builder to, const members_reply& m);
 void fill(schema::MetricsReply::Builder to, const metrics_reply& m);
 [[nodiscard]] metrics_reply read(schema::MetricsReply::Reader from);
 
+/// The first conditions whose encoding has at most this size.
+[[nodiscard]] std::span<const condition> first_fitting(std::span<const condition> all, std::size_t bytes_max);
+/// With the list itself.
+[[nodiscard]] std::size_t words_behind(std::span<const condition> all);
+void fill(capnp::List<schema::Condition>::Builder list, std::span<const condition> all);
+[[nodiscard]] std::vector<condition> read(capnp::List<schema::Condition>::Reader list);
+
 [[nodiscard]] std::size_t words_behind(const status_row& r);
 void fill(schema::StatusRow::Builder to, const status_row& r);
 [[nodiscard]] status_row read(schema::StatusRow::Reader from);

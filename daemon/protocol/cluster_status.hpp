@@ -4,6 +4,7 @@
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/protocol/charter.hpp"
+#include "daemon/protocol/condition.hpp"
 #include "daemon/protocol/member_routes.hpp"
 #include "daemon/protocol/timing_report.hpp"
 #include "wire/codec_error.hpp"
@@ -107,6 +108,9 @@ struct status_row {
   bool diverged = false;                  ///< with `corrupt`: it has committed entries that the leader lacks
   bool history_yields = false;            ///< its store compacts the history before the quota refuses a put
   bool memory_short = false;              ///< its own heap is near its memory limit
+  std::vector<condition> reported{};      ///< the conditions that its features report
+  /// The conditions of the whole cluster. Only the member that has collected the rows has them.
+  std::optional<std::vector<condition>> assessed{};
 
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }

@@ -36,6 +36,7 @@ struct link_row {
   bool standby = false;         ///< this member leaves the link to another one
   std::uint64_t size_bytes = 0; ///< only for a copy, as the quota counts it
   std::optional<std::uint64_t> limit_bytes{}; ///< the size to which that copy may grow; empty: any
+  bool is_stopped = false;                    ///< the link continues only after an operator has acted
 };
 
 /// A site as its centre knows it.
@@ -50,6 +51,7 @@ struct site_row {
   std::uint64_t certificate_expiry_s = 0; ///< Unix time; 0: it has no certificate
   std::chrono::milliseconds reports_every{};
   std::optional<std::chrono::milliseconds> report_age{}; ///< empty: unknown
+  bool is_stopped = false;                               ///< one of its links is
 };
 
 /// Asks the centre to store the caller's row. The answer is that of a put.

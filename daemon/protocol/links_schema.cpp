@@ -38,6 +38,7 @@ void fill(schema::SiteRow::Builder to, const site_row& s) {
   to.setCertificateExpiry(s.certificate_expiry_s);
   to.setReportsEveryMs(s.reports_every.count());
   to.setReportAgeMs(s.report_age ? s.report_age->count() : -1);
+  to.setIsStopped(s.is_stopped);
 }
 
 site_row read(schema::SiteRow::Reader from) {
@@ -52,7 +53,8 @@ site_row read(schema::SiteRow::Reader from) {
           .error_age = link_age(from.getErrorAgeMs()).value_or(none),
           .certificate_expiry_s = std::min(from.getCertificateExpiry(), expiry_max),
           .reports_every = link_age(from.getReportsEveryMs()).value_or(none),
-          .report_age = link_age(from.getReportAgeMs())};
+          .report_age = link_age(from.getReportAgeMs()),
+          .is_stopped = from.getIsStopped()};
 }
 
 std::size_t words_behind(const links_reply& l) {
@@ -85,6 +87,7 @@ void fill(schema::LinksReply::Builder to, const links_reply& l) {
     row.setStandby(r.standby);
     row.setSizeBytes(r.size_bytes);
     row.setLimitBytes(r.limit_bytes.value_or(UINT64_MAX));
+    row.setIsStopped(r.is_stopped);
   }
   auto sites = to.initSites(static_cast<unsigned>(sent_rows(l.sites).size()));
   for (unsigned i = 0; i < sites.size(); ++i) fill(sites[i], l.sites[i]);
@@ -95,20 +98,20 @@ links_reply read(schema::LinksReply::Reader from) {
   const auto list = from.getRows();
   require(list.size() <= link_rows_max, codec_errc::count, "a reply names too many links");
   for (const schema::LinkRow::Reader r : list)
-    l.rows.push_back(
-        {.prefix = std::string(link_text(view(r.getPrefix()))),
-         .is_copy = r.getIsCopy(),
-         .other = std::string(link_text(text(r.getOther()))),
-         .mode = enumerator(r.getMode(), link_mode::good),
-         .whole = r.getWhole(),
-         .revision = number<revision>(r.getRevision()),
-         .age = link_age(r.getAgeMs()),
-         .by_calendar = r.getByCalendar(),
-         .bytes = r.getBytes(),
-         .note = std::string(link_text(text(r.getNote()))),
-         .standby = r.getStandby(),
-         .size_bytes = r.getSizeBytes(),
-         .limit_bytes = r.getLimitBytes() == UINT64_MAX ? std::nullopt : std::optional(r.getLimitBytes())});
+    l.rows.push_back({.prefix = std::string(link_text(view(r.getPrefix()))),
+                      .is_copy = r.getIsCopy(),
+                      .other = std::string(link_text(text(r.getOther()))),
+                      .mode = enumerator(r.getMode(), link_mode::good),
+                      .whole = r.getWhole(),
+                      .revision = number<revision>(r.getRevision()),
+                      .age = link_age(r.getAgeMs()),
+                      .by_calendar = r.getByCalendar(),
+                      .bytes = r.getBytes(),
+                      .note = std::string(link_text(text(r.getNote()))),
+                      .standby = r.getStandby(),
+                      .size_bytes = r.getSizeBytes(),
+                      .limit_bytes = r.getLimitBytes() == UINT64_MAX ? std::nullopt : std::optional(r.getLimitBytes()),
+                      .is_stopped = r.getIsStopped()});
   const auto sites = from.getSites();
   require(sites.size() <= link_rows_max, codec_errc::count, "a reply names too many sites");
   for (const schema::SiteRow::Reader s : sites) l.sites.push_back(read(s));

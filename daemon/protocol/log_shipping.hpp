@@ -25,7 +25,11 @@ struct log_request {
   std::uint64_t reader = 0;            ///< random, for each archiver
   log_index stored{};                  ///< the member should keep the entries after this one
   std::uint64_t archived_ms = 0;       ///< see status_row::archived_ms
+  std::string failure{};               ///< why the archiver cannot store its objects; empty if it can
+  bool has_begun_to_work = false;      ///< this is its first request with `archived_ms`
 };
+/// A longer failure is cut.
+inline constexpr std::size_t archiver_failure_max = 512;
 
 inline constexpr std::size_t log_directories_max = 256;
 

@@ -105,7 +105,8 @@ struct snapshot_request {
   /// `stale`.
   group_id group{};
   bool stale = false;
-  bool abandons = false; ///< the handle's client has left; stays inside the member
+  bool for_archive = false; ///< the copy is no backup until the archiver reports it as stored
+  bool abandons = false;    ///< the handle's client has left; stays inside the member
 };
 
 /// Asks for all changes of keys from a place in history on, in order. The answer comes as soon as there are changes, or

@@ -73,7 +73,9 @@ log_request read_log_request(schema::LogRequest::Reader from) {
           .after = from.getContinues() ? std::optional(after) : std::nullopt,
           .reader = from.getReader(),
           .stored = number<log_index>(from.getStored()),
-          .archived_ms = from.getArchivedMs()};
+          .archived_ms = from.getArchivedMs(),
+          .failure = std::string(text(from.getFailure()).substr(0, archiver_failure_max)),
+          .has_begun_to_work = from.getHasBegunToWork()};
 }
 
 member_question read_question(schema::MemberQuestion::Reader from) {
@@ -115,7 +117,8 @@ decltype(client_request::body) read_body(schema::Request::Reader from) {
                             .offset = from.getSnapshot().getOffset(),
                             .at_least = log_index(from.getSnapshot().getAtLeast()),
                             .group = group_id(from.getSnapshot().getGroup()),
-                            .stale = from.getSnapshot().getStale()};
+                            .stale = from.getSnapshot().getStale(),
+                            .for_archive = from.getSnapshot().getForArchive()};
   case schema::Request::WATCH:
     return read(from.getWatch());
   case schema::Request::PASSWORD:
@@ -239,16 +242,21 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
     snapshot.setAtLeast(s.at_least.value());
     snapshot.setGroup(static_cast<std::uint16_t>(s.group.value()));
     snapshot.setStale(s.stale);
+    snapshot.setForArchive(s.for_archive);
   });
 }
 
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const log_request& l) {
-  append_request(out, id, limits, struct_words<schema::LogRequest>, [&](schema::Request::Builder to) {
+  const std::string_view failure = std::string_view(l.failure).substr(0, archiver_failure_max);
+  const std::size_t words = struct_words<schema::LogRequest> + text_words(failure.size());
+  append_request(out, id, limits, words, [&](schema::Request::Builder to) {
     schema::LogRequest::Builder log = to.initLog();
     log.setGroup(static_cast<std::uint16_t>(l.group.value()));
     log.setReader(l.reader);
     log.setStored(l.stored.value());
     log.setArchivedMs(l.archived_ms);
+    copy_text(failure, [&](unsigned n) { return log.initFailure(n); });
+    log.setHasBegunToWork(l.has_begun_to_work);
     if (!l.after) return;
     log.setContinues(true);
     log.setIndex(l.after->index.value());

@@ -145,6 +145,14 @@ member_routes read_routes(schema::Routes::Reader from) {
   return r;
 }
 
+std::span<const condition> sent_reports(const status_row& r) {
+  return first_fitting(r.reported, reported_bytes_max);
+}
+
+std::span<const condition> sent_assessment(const status_row& r) {
+  return r.assessed ? first_fitting(*r.assessed, SIZE_MAX) : std::span<const condition>();
+}
+
 } // namespace
 
 std::size_t words_behind(const status_row& r) {
@@ -154,7 +162,7 @@ std::size_t words_behind(const status_row& r) {
   return of_groups + text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
          text_words(r.error.size()) + text_words(r.corrupt.size()) + list_words<schema::StateMark>(r.marks.size()) +
          text_words(r.memory_alarm.size()) + text_words(r.split.size()) + r.unreached.size() +
-         text_words(r.default_closure.size()) +
+         text_words(r.default_closure.size()) + words_behind(sent_reports(r)) + words_behind(sent_assessment(r)) +
          (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
          (r.routes ? routes_words(*r.routes) : 0) + (r.settings ? struct_words<kv::schema::Settings> : 0) +
          (r.timing ? struct_words<schema::Timing> + list_words<schema::AlarmCount>(r.timing->line.alarms.size()) : 0);
@@ -215,6 +223,8 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   if (r.settings) fill(to.initSettings(), *r.settings);
   if (r.hotstuff) fill(to.initHotstuff(), *r.hotstuff);
   if (r.timing) fill_timing(to.initTiming(), *r.timing);
+  if (const auto all = sent_reports(r); !all.empty()) fill(to.initReported(static_cast<unsigned>(all.size())), all);
+  if (const auto all = sent_assessment(r); r.assessed) fill(to.initAssessed(static_cast<unsigned>(all.size())), all);
   fill_marks(to, r.marks);
   if (r.further.empty()) return;
   auto further = to.initFurther(static_cast<unsigned>(r.further.size()));
@@ -277,7 +287,9 @@ status_row read(schema::StatusRow::Reader from) {
           .lacks_entries = from.getLacksEntries(),
           .diverged = from.getDiverged(),
           .history_yields = from.getHistoryYields(),
-          .memory_short = from.getMemoryShort()};
+          .memory_short = from.getMemoryShort(),
+          .reported = read(from.getReported()),
+          .assessed = from.hasAssessed() ? std::optional(read(from.getAssessed())) : std::nullopt};
 }
 
 } // namespace quorumd::client::detail

@@ -8,13 +8,14 @@
 #include "daemon/admin/admin_socket.hpp"
 #include "daemon/api/auth/passwords.hpp"
 #include "daemon/api/client_port.hpp"
-#include "daemon/api/early_probe.hpp"
 #include "daemon/link/marks/copy_report.hpp"
 #include "daemon/node/node.hpp"
+#include "daemon/phrases/phrases.hpp"
 #include "daemon/profile/free_memory.hpp"
 #include "daemon/profile/gperf_profiler.hpp"
 #include "daemon/server/chartered_member.hpp"
-#include "daemon/server/early_server.hpp"
+#include "daemon/server/disk_probe.hpp"
+#include "daemon/server/health_monitor.hpp"
 #include "daemon/server/join.hpp"
 #include "daemon/server/join_token.hpp"
 #include "daemon/server/jwt_files.hpp"
@@ -28,6 +29,7 @@
 #include "daemon/server/reloader.hpp"
 #include "daemon/server/routes_file.hpp"
 #include "daemon/server/security.hpp"
+#include "daemon/server/waiting_node.hpp"
 #include "daemon/telemetry/collector.hpp"
 #include "daemon/telemetry/logging.hpp"
 #include "daemon/telemetry/service_manager.hpp"
@@ -117,17 +119,21 @@ class server final : private node::process_reports {
   /// recovery survives an interruption like a crash.
   ended_with recover() {
     const coro::time_point began = clock_.now();
-    std::optional<early_server> probes; // not at once, so that a quick join opens its ports only once
+    bool is_late = false; // a quick join opens its ports only once
     auto recovering = std::async(std::launch::async, [this, s = settings_] { return open_node(s); });
     while (recovering.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
-      if (!probes && clock_.now() - began >= std::chrono::seconds(1))
-        answer_probes(probes.emplace(clock_, api::answer_early_probe));
+      if (clock_.now() - began >= std::chrono::seconds(1) && !std::exchange(is_late, true) && may_wait_to_join())
+        waiting_.open(settings_, network_, security_);
+      // An operator starts the first members one after the other.
+      if (waiting_.awaits_founders() && !std::exchange(announced_, true))
+        manager_.ready("waiting for the other members");
       const int signal = wait_for_signal(std::chrono::milliseconds(20));
       if (signal == 0) continue;
       tell_stopping(signal);
       telemetry::info("stopped", "stopped during recovery; the next start repeats it");
       std::_Exit(lifecycle_.end(ok, stopped_by_));
     }
+    waiting_.close();
     if (const auto opened = recovering.get(); !opened) {
       telemetry::critical("start_failed", "{error}", opened.error().message());
       return exit_code_of(opened.error());
@@ -139,15 +145,9 @@ class server final : private node::process_reports {
     return std::nullopt;
   }
 
-  /// A supervisor would kill a node that waits to join, unless it answers health probes.
-  void answer_probes(early_server& probes) {
-    const bool may_wait = settings_.cluster.joins() || settings_.cluster.auto_join;
-    if (!may_wait || storage::read_identity(files_, settings_.node.data_dir.string())) return;
-    std::vector<std::unique_ptr<coro::acceptor>> all;
-    for (const client_listener& l :
-         client_listeners(settings_)) // the node reports errors when it opens the ports itself
-      if (auto a = network_.listen(probes.loop(), endpoint_of(l.at))) all.push_back(security_.secure(std::move(*a), l));
-    probes.start(std::move(all));
+  [[nodiscard]] bool may_wait_to_join() {
+    return (settings_.cluster.joins() || settings_.cluster.auto_join) &&
+           !storage::read_identity(files_, settings_.node.data_dir.string());
   }
 
   /// `s` is a copy, because the main thread may reload the settings meanwhile.
@@ -189,6 +189,7 @@ class server final : private node::process_reports {
   [[nodiscard]] std::int32_t certificate_days() const override {
     return static_cast<std::int32_t>(security_.days_left());
   }
+  [[nodiscard]] coro::duration disk_wait() const override { return disk_probe_.wait(); }
   [[nodiscard]] bool measure(coro::loop& l, const node::relayed_receiver& done) const override {
     return collector_->report(l, true, done);
   }
@@ -210,7 +211,10 @@ class server final : private node::process_reports {
                            .peer_network = security_.members(),
                            .entropy = entropy_,
                            .files = files_};
-    const auto waiting = [this] { manager_.extend_start(start_extension); };
+    const auto waiting = [this](const std::string& why, bool for_founders) {
+      manager_.extend_start(start_extension);
+      waiting_.set_reason(why, for_founders);
+    };
     if (s.cluster.joins()) return find_cluster(s, options, seams, waiting);
     if (s.cluster.auto_join) return found_or_join(s, options, seams, waiting);
     if (s.cluster.by_charter()) return {};
@@ -238,6 +242,7 @@ class server final : private node::process_reports {
     profiler_ = std::make_unique<profile::gperf_profiler>(home());
     clients_->set_profiler(*profiler_);
     collector_->set_exposed_ports(exposures(settings_).size());
+    report_exposure();
     for (const std::string& warning : exposures(settings_)) telemetry::warn("port_exposed", "{reason}", warning);
     for (const std::string& unknown : admins_.add(settings_.admin.users, settings_.admin.groups))
       telemetry::warn("admin_unknown", "{reason}", unknown);
@@ -258,6 +263,17 @@ class server final : private node::process_reports {
       if (l.at.port == 0 || l.at.host == "*") bound_.back().at = {a->local().host, a->local().port};
     }
     return std::nullopt;
+  }
+
+  void report_exposure() {
+    const std::size_t ports = exposures(settings_).size();
+    if (ports == 0) return;
+    node_->conditions().post(
+        "ports", {{.code = name_of(health::code::port_exposed),
+                   .title = "A port is exposed without TLS",
+                   .text = settings_.node.name + " listens on " + phrases::counted(ports, "port") +
+                           " beyond its machine without TLS: others on the network can read and change the traffic.",
+                   .advice = "Set tls.clients and tls.members, or keep the ports on a trusted network."}});
   }
 
   ended_with listen_for(std::unique_ptr<coro::acceptor>& to, const char* key, const config::address& at) {
@@ -336,14 +352,16 @@ class server final : private node::process_reports {
     }
   }
 
-  /// A node that joined is ready when it has caught up, which may take long. Returns a signal that came meanwhile, or
-  /// 0.
+  /// A node that joined is ready when it has caught up and votes, which may take long. Returns a signal that came
+  /// meanwhile, or 0.
   int wait_until_ready() {
     if (node_->is_joining())
       telemetry::info("catching_up", "catching up with the cluster. Until then, this member serves no data");
     coro::time_point extend_at = clock_.now();
-    while (node_->is_joining() || (lifecycle_.waits_for_leader() && !node_->the_group().leader().known())) {
-      if (node_->is_joining() && node_->the_group().leader().known() && clock_.now() >= extend_at) {
+    for (;;) {
+      const bool has_leader = node_->the_group().leader().known();
+      if (!node_->is_joining() && !(has_leader ? awaits_vote() : lifecycle_.waits_for_leader())) break;
+      if (has_leader && clock_.now() >= extend_at) {
         manager_.extend_start(start_extension);
         extend_at = clock_.now() + start_extension / 3;
       }
@@ -359,6 +377,11 @@ class server final : private node::process_reports {
     return 0;
   }
 
+  [[nodiscard]] bool awaits_vote() const {
+    return std::ranges::any_of(node_->conditions().reported(clock_.now()),
+                               [](const health::condition& c) { return is(c, health::code::joining); });
+  }
+
   coro::task<std::pair<bool, std::uint64_t>> catch_up_for(coro::duration at_most) {
     const bool done = co_await node_->catch_up(at_most);
     co_return std::pair(done, node_->applied_in_all_groups());
@@ -370,6 +393,9 @@ class server final : private node::process_reports {
     tasks_ = std::make_unique<coro::task_group>(home());
     tasks_->spawn(profile::run_freeing_memory(&home()));
     tasks_->spawn(routes_file_.run_saving(&home(), &snapshot_worker_));
+    monitor_ = std::make_unique<health_monitor>(*node_, node_->conditions());
+    tasks_->spawn(monitor_->run());
+    tasks_->spawn(disk_probe_.run(&home(), [this] { return node_->applied_in_all_groups(); }));
     if (const auto interval = manager_.watchdog_interval()) {
       std::vector<coro::loop*> loops;
       for (auto& l : loops_) loops.push_back(l.get());
@@ -416,6 +442,7 @@ class server final : private node::process_reports {
     if (signal != 0 && signal != SIGHUP) return signal;
     if (signal == SIGHUP) reload_all();
     reloader_.look();
+    if (announced_ && !tasks_) manager_.alive(); // systemd's watchdog runs from the announcement on
     return 0;
   }
 
@@ -434,6 +461,7 @@ class server final : private node::process_reports {
   }
 
   void leave_cluster() {
+    home().post([this] { monitor_->stop(); });
     const auto grace = settings_.shutdown.grace;
     const coro::time_point until = clock_.now() + grace;
     finish(home(), site_.links().stop(), until);
@@ -484,6 +512,8 @@ class server final : private node::process_reports {
   site site_{network_, entropy_};
   reloader reloader_{settings_, reread_, security_, jwt_, site_, audit_};
   storage::posix_files files_{storage::posix_files::owner::directory};
+  waiting_node waiting_{clock_};
+  disk_probe disk_probe_{settings_.node.data_dir.string(), clock_};
   routes_file routes_file_{files_, settings_.node.data_dir.string(), *routes_};
   log_observer observer_{node_options_of(settings_).self.members,
                          node_options_of(settings_).group.initial,
@@ -502,6 +532,7 @@ class server final : private node::process_reports {
   std::unique_ptr<node::node> node_;
   std::unique_ptr<api::client_port> clients_;
   std::unique_ptr<telemetry::collector> collector_;
+  std::unique_ptr<health_monitor> monitor_;
   admin::admins admins_;
   std::unique_ptr<admin::admin_socket> admin_socket_;
   std::unique_ptr<coro::acceptor> admin_acceptor_;

@@ -294,7 +294,7 @@ T ask_once(coro::task<T> (*question)(coro::loop*, const newcomer*, const join_se
 }
 
 bool may_found(const config::settings& settings, const wire::local_identity& self, const join_seams& s,
-               const std::function<void()>& waiting) {
+               const join_progress& waiting) {
   newcomer who = newcomer_of(settings);
   who.founder = &self;
   add_listed_peers(who, self);
@@ -303,7 +303,6 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
   bool listens = false;
   // Nothing announces another member, so this polls. It blocks only the thread of the recovery.
   for (std::string said;; std::this_thread::sleep_for(between_questions)) {
-    waiting();
     if (listens) quiet.count();
     roll_call answers = ask_once(call_roll, who, s);
     if (quiet.is_prolonged())
@@ -320,6 +319,8 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
         answers.missing = "this node cannot listen on " + settings.listen.peer.text() + ": " + a.error().message();
       port.start(std::move(one));
     }
+    waiting(answers.missing.empty() ? "it listens for unlisted members first" : answers.missing,
+            !answers.missing.empty());
     if (std::exchange(said, answers.missing) != answers.missing && !said.empty())
       telemetry::warn("founding_delayed",
                       "this node has no data, and begins a cluster only when all members answer: {reason}", said);
@@ -342,7 +343,7 @@ storage::result<void> check_first_start(const config::settings& settings, const 
 }
 
 storage::result<void> find_cluster(const config::settings& settings, node::node_options& options, join_seams s,
-                                   const std::function<void()>& waiting) {
+                                   const join_progress& waiting) {
   newcomer who = newcomer_of(settings);
   wire::local_identity& self = options.self;
   add_listed_peers(who, self);
@@ -363,7 +364,6 @@ storage::result<void> find_cluster(const config::settings& settings, node::node_
   telemetry::info("joining", "joining the cluster of {address} as {member}", contact, who.name);
   std::string said;
   for (;;) {
-    waiting();
     told t = ask_once(ask, who, s);
     if (t.id) {
       if (!self.cluster_name.empty() && self.cluster_name != t.cluster_name)
@@ -379,6 +379,7 @@ storage::result<void> find_cluster(const config::settings& settings, node::node_
       options.joined = std::move(t.members);
       return {};
     }
+    waiting(t.why, false);
     if (std::exchange(said, t.why) != t.why)
       telemetry::warn("join_delayed", "cannot join yet: {reason}. Trying once a second", t.why);
     std::this_thread::sleep_for(between_questions); // no loop runs yet, and another thread handles signals
@@ -386,7 +387,7 @@ storage::result<void> find_cluster(const config::settings& settings, node::node_
 }
 
 storage::result<void> found_or_join(const config::settings& settings, node::node_options& options, join_seams s,
-                                    const std::function<void()>& waiting) {
+                                    const join_progress& waiting) {
   const auto known = storage::read_identity(s.files, options.data_dir);
   const bool is_new = !known && known.error().code == storage::error_code::not_found;
   // A list of one may be outdated, and then nobody could tell this node that its cluster exists.

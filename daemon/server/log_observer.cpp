@@ -4,9 +4,9 @@
 #include "config/values.hpp"
 #include "consensus/types/capacity.hpp"
 #include "daemon/kv/quota.hpp"
+#include "daemon/phrases/plain_line.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/telemetry/logging.hpp"
-#include "daemon/telemetry/plain_line.hpp"
 #include "wire/member_endpoints.hpp"
 
 #include <fmt/format.h>
@@ -334,7 +334,7 @@ void log_observer::say(severity level, std::string_view subject, log_event e) {
   const auto left_out = repeats_.admit(e.name, subject, std::chrono::steady_clock::now());
   if (!left_out) return;
   constexpr std::size_t line_bytes_max = 1000; // strangers choose parts of these lines
-  e.sentence = telemetry::plain_line(e.sentence, line_bytes_max);
+  e.sentence = phrases::plain_line(e.sentence, line_bytes_max);
   if (*left_out != 0) e.append(" ({omitted} similar lines omitted)", {log_value(*left_out)});
   telemetry::log(level, e);
 }

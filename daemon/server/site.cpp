@@ -1,8 +1,8 @@
 #include "daemon/server/site.hpp"
 
+#include "daemon/phrases/plain_line.hpp"
 #include "daemon/server/options.hpp"
 #include "daemon/telemetry/logging.hpp"
-#include "daemon/telemetry/plain_line.hpp"
 
 #include <fmt/format.h>
 
@@ -107,7 +107,7 @@ void site::warn_of_expiry() {
 void site::mode_changed(const std::string& prefix, client::link_mode now, const std::string& why) {
   telemetry::log(now == client::link_mode::cut_off ? telemetry::severity::warn : telemetry::severity::info,
                  {"link_changed", "link of {prefix} is {mode}: {reason}", prefix, client::name_of(now),
-                  telemetry::plain_line(why, client::link_text_max)});
+                  phrases::plain_line(why, client::link_text_max)});
 }
 
 } // namespace quorumd::daemon

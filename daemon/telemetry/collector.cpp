@@ -56,6 +56,9 @@ void collector::visit(const std::shared_ptr<gathering>& g, std::size_t next) {
     r.depths.add(g->further_depths);
     for (const client::group_report& its : r.row.further) r.corrupt = r.corrupt || !its.corrupt.empty();
     if (r.keyspaces && !g->names_tenants) r.keyspaces->largest.clear();
+    r.conditions = node_.conditions().observed();
+    for (health::condition& c : r.conditions)
+      if (!g->names_tenants && health::kind_of(c).shown_to == health::audience::operators) c.subject.clear();
     r.log = node_.log().metrics();
     r.log_stats = node_.log().stats();
     r.connections = port_.connections();

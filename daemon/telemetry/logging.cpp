@@ -1,7 +1,7 @@
 #include "daemon/telemetry/logging.hpp"
 
 #include "config/etcd_words.hpp"
-#include "daemon/telemetry/plain_line.hpp"
+#include "daemon/phrases/plain_line.hpp"
 
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
@@ -68,7 +68,7 @@ std::string json_members(severity s, const log_event& e, const std::string& sent
     if (value.is_number)
       out << value.text;
     else
-      out << std::quoted(plain_line(value.text, field_bytes_max)); // valid UTF-8 without control characters
+      out << std::quoted(phrases::plain_line(value.text, field_bytes_max)); // valid UTF-8 without control characters
   }
   return std::move(out).str();
 }
@@ -125,7 +125,8 @@ void log_event::append(std::string_view pattern, std::initializer_list<log_value
 void log(severity s, const log_event& e) {
   const auto level = static_cast<spdlog::level::level_enum>(spdlog::level::debug + static_cast<int>(s));
   if (!spdlog::should_log(level)) return;
-  std::string line = plain_line(log_style.as_etcd ? config::in_etcd_words(e.sentence) : e.sentence, sentence_bytes_max);
+  std::string line =
+      phrases::plain_line(log_style.as_etcd ? config::in_etcd_words(e.sentence) : e.sentence, sentence_bytes_max);
   // The journal removes the severity and leading spaces. The rest must not look like an audit event.
   if (const std::size_t first = line.find_first_not_of(' '); first != std::string::npos && line[first] == '{')
     line.replace(first, 1, "\\x7b");

@@ -11,6 +11,7 @@
 #include <ctime>
 #include <dirent.h>
 #include <map>
+#include <set>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -133,6 +134,12 @@ void name_timing(namer& n, const client::timing_report& t) {
 void name_age(namer& n, const char* name, std::optional<std::chrono::milliseconds> age, const std::string& of) {
   const auto age_max = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::nanoseconds::max());
   if (age) n.now(name, static_cast<std::uint64_t>(std::min(*age, age_max).count()) * 1'000'000, of);
+}
+
+void name_conditions(namer& n, const std::vector<client::condition>& all) {
+  std::set<std::string> series; // Prometheus refuses a page that repeats one
+  for (const client::condition& c : all) series.insert(c.code + " " + client::name_of(c.how) + " " + c.about());
+  for (const std::string& of : series) n.now("condition", 1, of);
 }
 
 /// These readings come last, because a reply omits those beyond client::readings_max.
@@ -285,7 +292,7 @@ void name_readings(namer& n, const raw_report& r, const wire::local_identity& se
   n.now("snapshot.sent_wire_bytes", r.group.snapshots_sent.wire_bytes);
   n.now("snapshot.known_bytes", r.group.snapshots_sent.known_bytes);
   // A node that started after the last backup does not know its time. It then reports none instead of a wrong one.
-  if (const std::uint64_t ms = r.group.snapshots_sent.copied_unix_ms; ms != 0)
+  if (const std::uint64_t ms = std::max(r.group.snapshots_sent.copied_unix_ms, r.row.archived_ms); ms != 0)
     n.now("backup.last_time_ns", ms * 1'000'000);
   if (r.row.archived_ms != 0) n.now("archive.last_time_ns", r.row.archived_ms * 1'000'000);
   n.now("tls.exposed_ports", r.exposed_ports);
@@ -342,6 +349,7 @@ client::metrics_reply named(const raw_report& r, const wire::local_identity& sel
   name_machinery(n, r, self);
   if (r.row.hotstuff) name_hotstuff(n, *r.row.hotstuff, r.group.hotstuff);
   name_readings(n, r, self);
+  name_conditions(n, r.conditions);
   if (r.keyspaces) name_keyspaces(n, *r.keyspaces);
   if (r.keyspaces || !r.row.further.empty()) name_groups(n, r);
   name_links(n, r.links);

@@ -31,9 +31,10 @@ struct raw_report {
   std::size_t leases = 0;
   std::uint64_t auth_revision = 0;
   bool learner = false;
-  bool full = false;        ///< puts are refused for lack of space
-  bool nearly_full = false; ///< the store uses four fifths of its quota
-  bool corrupt = false;     ///< this member's data differs from the majority's
+  bool full = false;                         ///< puts are refused for lack of space
+  bool nearly_full = false;                  ///< the store uses four fifths of its quota
+  bool corrupt = false;                      ///< this member's data differs from the majority's
+  std::vector<client::condition> conditions; ///< the cluster's, as this member has last assessed them
   client::links_reply links;
   std::optional<node::keyspace_totals> keyspaces;   ///< nothing: the cluster never had one besides `default`
   std::map<group_id, std::uint64_t> leader_changes; ///< without the first group

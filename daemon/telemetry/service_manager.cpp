@@ -1,6 +1,6 @@
 #include "daemon/telemetry/service_manager.hpp"
 
-#include "daemon/telemetry/plain_line.hpp"
+#include "daemon/phrases/plain_line.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -47,7 +47,7 @@ void notify(std::string_view state) {
 } // namespace
 
 void service_manager::ready(const std::string& status) {
-  notify("READY=1\nSTATUS=" + plain_line(status));
+  notify("READY=1\nSTATUS=" + phrases::plain_line(status));
 }
 
 void service_manager::reloading() {
@@ -55,7 +55,7 @@ void service_manager::reloading() {
 }
 
 void service_manager::status(const std::string& text) {
-  notify("STATUS=" + plain_line(text));
+  notify("STATUS=" + phrases::plain_line(text));
 }
 
 void service_manager::extend_start(std::chrono::microseconds by) {

@@ -2,6 +2,7 @@
 add_subdirectory(kv)
 add_subdirectory(ledger)
 add_subdirectory(client)
+add_subdirectory(health)
 add_subdirectory(link)
 add_subdirectory(node)
 add_subdirectory(fixture)

@@ -1,7 +1,7 @@
 #include "tests/sim/operator_acts.hpp"
 
 #include "consensus/storage/log_reader.hpp"
-#include "daemon/cli/framework/troubles.hpp"
+#include "daemon/health/assessment.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 #include "tests/sim/hotstuff/hotstuff_plan.hpp"
 #include "tests/sim/keyspaces/keyspace_user.hpp"
@@ -291,7 +291,7 @@ void operator_acts::empty_directories() {
   const auto reports_split = [this](node_id id) {
     return ask(id, "", client::status_request{.all = true}) &&
            std::ranges::any_of(rows_, [](const auto& r) { return !r.split.empty(); }) &&
-           !cli::verdict_of(rows_, name_of(id)).starts_with("healthy");
+           !health::verdict_of(rows_, name_of(id)).starts_with("healthy");
   };
   for (const node_id id : emptied)
     for (const coro::time_point limit = host_.clock().now() + wait_most_; cluster_.wrong().empty(); host_.wait(1s)) {

@@ -1,4 +1,4 @@
-#include "daemon/cli/framework/troubles.hpp"
+#include "daemon/health/assessment.hpp"
 #include "tests/sim/test_cluster.hpp"
 
 #include <doctest/doctest.h>
@@ -51,7 +51,7 @@ term newest_term(test_cluster& w) {
 std::string verdict_at(test_cluster& w, node_id asked) {
   std::string text;
   w.cluster().the_node(asked).call([&](node::keyspace& k) {
-    k.cluster().collect_status([&](const std::vector<client::status_row>& rows) { text = cli::verdict_of(rows); });
+    k.cluster().collect_status([&](const std::vector<client::status_row>& rows) { text = health::verdict_of(rows); });
   });
   REQUIRE(w.until([&] { return !text.empty(); }, 2s));
   return text;

@@ -45,19 +45,31 @@ std::string metric_name(std::string_view name) {
   return out;
 }
 
-std::string labels(std::string_view of, std::string_view le = {}) {
-  std::string out;
-  if (!of.empty()) {
-    out = "of=\"";
-    for (const char c : of) {
-      if (c == '"' || c == '\\') out += '\\';
-      if (c >= ' ' && c <= '~')
-        out += c;
-      else // one byte that is not UTF-8 would make Prometheus refuse the whole page
-        append_hex_escape(out += '\\', static_cast<std::uint8_t>(c));
-    }
-    out += '"';
+std::string label(std::string_view name, std::string_view value) {
+  std::string out = std::string(name) + "=\"";
+  for (const char c : value) {
+    if (c == '"' || c == '\\') out += '\\';
+    if (c >= ' ' && c <= '~')
+      out += c;
+    else // one byte that is not UTF-8 would make Prometheus refuse the whole page
+      append_hex_escape(out += '\\', static_cast<std::uint8_t>(c));
   }
+  return out + '"';
+}
+
+/// The `of` of a condition is its code, its severity and its subject, with a space after the first two.
+std::string condition_labels(std::string_view of) {
+  std::string out = "{";
+  for (const char* name : {"code", "severity"}) {
+    const std::string_view word = of.substr(0, of.find(' '));
+    out += label(name, word) + ",";
+    of.remove_prefix(std::min(word.size() + 1, of.size()));
+  }
+  return out + label("subject", of) + "}";
+}
+
+std::string labels(std::string_view of, std::string_view le = {}) {
+  std::string out = of.empty() ? "" : label("of", of);
   if (!le.empty()) out += (out.empty() ? "le=\"" : ",le=\"") + std::string(le) + "\"";
   return out.empty() ? out : "{" + out + "}";
 }
@@ -99,7 +111,8 @@ void append(std::string& out, const client::reading& r, bool first) {
   std::string name = metric_name(time ? r.name.substr(0, r.name.size() - 3) + "_seconds" : r.name);
   if (grows) name += "_total";
   if (first) describe(out, name, grows ? "counter" : "gauge", r.name);
-  out += name + labels(r.of) + " " + (time ? prometheus_seconds(r.value) : plain(r.value)) + "\n";
+  out += name + (r.name == "condition" ? condition_labels(r.of) : labels(r.of)) + " " +
+         (time ? prometheus_seconds(r.value) : plain(r.value)) + "\n";
 }
 
 } // namespace

@@ -26,16 +26,29 @@ void log_follower::stop() {
 
 action log_follower::await(state s, action a) {
   state_ = s;
+  is_asking_ = std::holds_alternative<act::ask>(a);
   if (auto* const question = std::get_if<act::ask>(&a)) {
+    question->request.failure = reported_failure_ = failure_to_report();
+    question->request.has_begun_to_work = !has_reported_ && context_.archived_ms != 0;
     question->request.reader = reader_;
     question->request.archived_ms = context_.archived_ms;
   }
   return a;
 }
 
+/// The member makes it a condition. The cluster has conditions for its own failures, and an archiver that an operator
+/// stops leaves none behind.
+std::string log_follower::failure_to_report() const {
+  if (is_stopping_) return {};
+  if (!store_failure_.empty()) return store_failure_;
+  const std::string of_snapshots = context_.reports.failure_of(duty::snapshots);
+  return of_snapshots.empty() ? context_.reports.failure_of(duty::retention) : of_snapshots;
+}
+
 action log_follower::step(result<answer> outcome) {
   const result<> usable = outcome ? take_time(*outcome) : outcome.error();
   if (usable) return take(std::move(*outcome));
+  cluster_failed_ = cluster_failed_ || is_asking_;
   return state_ == state::gathering ? end_gathering(usable) : end_round(usable);
 }
 
@@ -91,6 +104,7 @@ action log_follower::take(answer a) {
 
 action log_follower::begin_round() {
   is_last_round_ = is_stopping_;
+  cluster_failed_ = false;
   context_.next_round_at = context_.now + context_.options.interval;
   const std::optional<object_name> end = context_.current ? own().unstored_end() : std::nullopt;
   return end ? await(state::marking_end, act::write_object{own().history(), end->name()}) : attach_if_needed();
@@ -201,6 +215,9 @@ action log_follower::end_round(result<> outcome) {
   if (is_last_round_ || (is_refused && ++refusals_ == refusals_max)) return act::finish{std::move(outcome)};
   if (is_refused) return begin_round();
   context_.tell(duty::copying, outcome);
+  if (!cluster_failed_) store_failure_ = context_.reports.failure_of(duty::copying);
+  if (outcome && !reported_failure_.empty() && failure_to_report().empty())
+    context_.next_round_at = std::min(context_.next_round_at, context_.now + 100ms);
   if (!outcome && !is_stopping_)
     context_.next_round_at = context_.now + std::min<coro::duration>(1s, context_.options.interval);
   return await(state::waiting, act::await_round{});

@@ -66,6 +66,7 @@ class log_follower {
   [[nodiscard]] action store_head();
   [[nodiscard]] action end_pass();
   [[nodiscard]] action end_round(result<> outcome);
+  [[nodiscard]] std::string failure_to_report() const;
   [[nodiscard]] branch& own() const { return *context_.current; }
 
   archiver_context& context_;
@@ -74,7 +75,11 @@ class log_follower {
   pass pass_;
   std::optional<history_search> search_;
   std::optional<loss_check> check_;
-  bool has_reported_ = false; ///< a member knows of a time that can be restored
+  bool has_reported_ = false;   ///< a member knows of a time that can be restored
+  bool is_asking_ = false;      ///< the action in flight is a request to the cluster
+  bool cluster_failed_ = false; ///< in this round
+  std::string store_failure_;   ///< from the last round that the cluster has served
+  std::string reported_failure_;
   int refusals_ = 0;
   bool is_stopping_ = false;
   bool is_last_round_ = false;

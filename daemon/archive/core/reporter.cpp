@@ -27,11 +27,18 @@ std::string text_of(duty work) {
 void reporter::tell(duty work, const result<>& outcome, coro::time_point now, std::uint64_t archived_ms) {
   if (outcome) {
     if (failing_.erase(work) != 0) say(text_of(work) + " works again");
-  } else if (coro::time_point& due = failing_[work]; due <= now) {
-    due = now + std::chrono::minutes(1);
-    say(text_of(work) + " fails, and is retried: " + outcome.error().text +
-        (archived_ms == 0 ? "" : ". The last good time is " + coro::utc_text(archived_ms)));
+    return;
   }
+  ongoing_failure& f = failing_[work];
+  f.text = text_of(work) + " fails, and is retried: " + outcome.error().text;
+  if (now < f.due) return;
+  f.due = now + std::chrono::minutes(1);
+  say(f.text + (archived_ms == 0 ? "" : ". The last good time is " + coro::utc_text(archived_ms)));
+}
+
+std::string reporter::failure_of(duty work) const {
+  const auto found = failing_.find(work);
+  return found == failing_.end() ? "" : found->second.text;
 }
 
 } // namespace quorumd::archive

@@ -5,12 +5,10 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/group_status.hpp"
-#include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/node_metrics.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/health/alarms.hpp"
+#include "daemon/health/assessment.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -20,34 +18,17 @@
 namespace quorumd::cli {
 namespace {
 
-struct alarm {
-  std::string_view name;
-  std::string reason;
-};
-
 const char* alarm_role(const client::status_row& r) {
   return r.error.empty() ? client::role_of(r) : "unreachable";
-}
-
-std::vector<alarm> alarms_of(const client::status_row& r, std::span<const client::status_row> rows) {
-  std::vector<alarm> all;
-  const auto is_accused = [&](const client::seat_row& s) { return s.id == r.id && s.accused; };
-  if (const client::hotstuff_report* h = hotstuff_in(rows); h != nullptr && std::ranges::any_of(h->seats, is_accused))
-    all.push_back({"DOUBLEVOTE", "it has voted for two blocks in one round"});
-  if (!r.split.empty()) all.push_back({"SPLIT", r.split});
-  if (const auto why = no_space(r)) all.push_back({"NOSPACE", *why});
-  if (const std::string why = corruption_of(r); r.error.empty() && !why.empty()) all.push_back({"CORRUPT", why});
-  return all;
 }
 
 coro::task<int> list_alarms(command_context* s) {
   const auto rows = co_await ask_members(s);
   if (rows.has_error()) co_return complain(rows.error());
   const int code = print(s->json ? alarms_json(*rows) : alarms_table(*rows));
-  if (const std::string note = nearly_full(*rows); !note.empty()) remark(note);
-  if (const std::string note = scarce_memory(*rows); !note.empty()) remark(note);
-  const client::metrics_reply own = co_await glance_at_metrics(s);
-  if (const std::string note = full_keyspaces(own); !note.empty()) remark(note);
+  using enum health::code;
+  for (const health::condition& c : health::conditions_in(*rows))
+    if (is(c, quota_nearly_used) || is(c, memory_nearly_used) || is(c, keyspace_full)) remark(health::line_of(c));
   std::vector<std::string> silent;
   for (const client::status_row& r : *rows)
     if (!r.error.empty()) silent.push_back(r.name);
@@ -67,8 +48,8 @@ std::string alarms_table(std::span<const client::status_row> rows) {
   std::vector<std::vector<std::string>> lines{{"id", "name", "role", "alarm", "reason"}};
   for (const client::status_row& r : rows) {
     const std::string name = escaped_text(r.name);
-    for (const alarm& a : alarms_of(r, rows)) {
-      lines.push_back({hex64(r.id.value()), name, alarm_role(r), std::string(a.name), escaped_text(a.reason)});
+    for (const health::raised_alarm& a : health::alarms_of(r, rows)) {
+      lines.push_back({hex64(r.id.value()), name, alarm_role(r), std::string(name_of(a.what)), escaped_text(a.reason)});
     }
   }
   return lines.size() == 1 ? std::string() : in_columns(lines);
@@ -78,9 +59,9 @@ std::string alarms_json(std::span<const client::status_row> rows) {
   json_writer w;
   w.begin_array();
   for (const client::status_row& r : rows) {
-    for (const alarm& a : alarms_of(r, rows)) {
+    for (const health::raised_alarm& a : health::alarms_of(r, rows)) {
       w.begin_object().text("id", hex64(r.id.value())).text("name", r.name);
-      w.text("role", alarm_role(r)).text("alarm", a.name).text("reason", a.reason).end_object();
+      w.text("role", alarm_role(r)).text("alarm", name_of(a.what)).text("reason", a.reason).end_object();
     }
   }
   return w.end_array().line();
@@ -93,7 +74,7 @@ command_spec alarm_command() {
           .details =
               "Prints a line for each alarm: member, alarm and reason. Prints nothing if there is none.\n"
               "  NOSPACE  The member has too little space for puts. Free disk space, delete keys, or raise\n"
-              "           storage.quota_bytes. Then the alarm ends by itself.\n"
+              "           storage.quota_bytes. Then the alarm ends by itself. A full tenant has this alarm too.\n"
               "  CORRUPT  The member's data differs from the majority's, so it serves nothing. Run 'quorumd member\n"
               "           replace' and start it with an empty data directory. Keep the old directory to find the\n"
               "           cause.\n"

@@ -107,8 +107,8 @@ coro::task<backup_download::failure> backup_download::open() {
 coro::task<backup_download::failure> backup_download::copy() {
   std::uint64_t& total = opened_.total;
   for (std::uint64_t copied = 0; total == 0 || copied < total;) {
-    client::client_body body =
-        client::snapshot_request{.handle = opened_.handle, .offset = copied, .at_least = {}, .group = group_};
+    client::client_body body = client::snapshot_request{
+        .handle = opened_.handle, .offset = copied, .at_least = {}, .group = group_, .for_archive = is_for_archive_};
     const client::call_result answer = co_await session_.call(std::move(body));
     const auto* piece = body_of<client::snapshot_reply>(answer);
     if (piece == nullptr) co_return failure_of(session_, answer);
@@ -128,6 +128,7 @@ coro::task<backup_download::failure> backup_download::copy() {
 
 coro::task<archive::result<>> download_for_archive(command_context* s, archive::archiver::backup_sink to) {
   backup_download one(*s, false, [&](std::string_view bytes, double) { return sink_outcome(to(bytes)); });
+  one.set_for_archive();
   const backup_download::failure failed = co_await one.run(true);
   if (!failed) co_return archive::result<>();
   co_return archive::unavailable(std::visit([](const auto& e) { return e.message(); }, *failed));

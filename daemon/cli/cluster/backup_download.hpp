@@ -31,6 +31,8 @@ class backup_download {
       , stale_(stale)
       , sink_(std::move(to)) {}
 
+  /// See client::snapshot_request. Before run().
+  void set_for_archive() { is_for_archive_ = true; }
   /// Once. Without `wants_all`, it fetches only the first group.
   [[nodiscard]] coro::task<failure> run(bool wants_all);
 
@@ -52,6 +54,7 @@ class backup_download {
   client::snapshot_reply opened_; ///< without its texts. `groups` is 0 if the node sends the first group
   std::string node_;              ///< the node that answers
   bool is_keyspace_ = false;
+  bool is_for_archive_ = false;
 };
 
 /// See archive::archiver::dependencies.

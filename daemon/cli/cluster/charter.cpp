@@ -11,6 +11,7 @@
 #include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/health/rows.hpp"
 #include "daemon/ledger/succession.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
@@ -133,7 +134,7 @@ std::optional<ledger::charter> charter_in(const client::call_result& answer) {
 
 coro::task<int> print_approvals(command_context* s, std::string out) {
   const auto rows = co_await ask_members(s);
-  const client::hotstuff_report* const h = rows ? hotstuff_in(*rows) : nullptr;
+  const client::hotstuff_report* const h = rows ? health::hotstuff_in(*rows) : nullptr;
   for (const std::string& line : h != nullptr ? hotstuff_lines(*h) : std::vector<std::string>()) out += line + "\n";
   co_return print(out);
 }

@@ -3,7 +3,7 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
+#include "daemon/cli/framework/route_settings.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/server/join_token.hpp"
 #include "wire/tls/invitation.hpp"

@@ -4,7 +4,7 @@
 #include "config/variables.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
 #include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
+#include "daemon/cli/framework/route_settings.hpp"
 
 #include <algorithm>
 

@@ -141,9 +141,9 @@ coro::task<std::optional<int>> look_ahead(command_context* s, const member_order
   if (m == nullptr) co_return complain(failure_of(*s, answer));
   warn_of_unmet(*o->change, *m);
   if (!o->dry_run && !takes_votes(o->change->action)) co_return std::nullopt;
-  const voters_after left(*m, *o->change);
+  const auto rows = co_await ask_members(s);
+  const voters_after left(*m, *o->change, rows ? std::span(*rows) : std::span<const client::status_row>());
   if (o->dry_run && o->change->action == client::member_action::promote) {
-    const auto rows = co_await ask_members(s);
     if (rows.has_error()) co_return complain(rows.error());
     if (const std::string why = why_not_promoted(*o->change, *rows); !why.empty())
       co_return complain(error(config::exit_code::unavailable, why));

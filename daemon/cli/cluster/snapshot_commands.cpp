@@ -8,9 +8,9 @@
 #include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
 #include "daemon/cli/framework/snapshot_text.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/health/route_notes.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/invited_files.hpp"
 #include "daemon/server/options.hpp"
@@ -90,7 +90,8 @@ int run_restore(const invocation& in) {
   if (settings->tls.cert.empty() && !daemon::invited_files(plan.data_dir).exist())
     remark("a backup has no certificates, so this member will serve clients without TLS. If it was invited, copy the "
            "files tls-* from its old data directory before you start it");
-  const std::string open = open_default_after_restore(daemon::routes_of(*settings), restored->keyspaces.count != 0);
+  const std::string open =
+      health::open_default_after_restore(daemon::routes_of(*settings), restored->keyspaces.count != 0);
   if (!open.empty()) remark(open);
   return code;
 }

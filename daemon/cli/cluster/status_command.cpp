@@ -4,15 +4,15 @@
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/condition_output.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/node_metrics.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/framework/troubles.hpp"
-#include "daemon/telemetry/plain_line.hpp"
+#include "daemon/health/assessment.hpp"
+#include "daemon/health/cluster_notes.hpp"
+#include "daemon/phrases/plain_line.hpp"
 
 #include <algorithm>
 #include <array>
@@ -59,7 +59,7 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
                                figure(!r.of_keyspace, r.disk_bytes),
                                r.version,
                                std::to_string(r.lag)};
-  const std::string corrupt = corruption_of(r);
+  const std::string corrupt = health::corruption_of(r);
   if (corrupt.empty()) return out;
   std::string why = "CORRUPT: ";
   append_escaped(why, corrupt);
@@ -67,7 +67,22 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
   return out;
 }
 
+/// Each condition stands once: in the row of its member, or else in that of the member that has assessed them.
+void append_conditions(json_writer& w, std::span<const health::condition> all, std::span<const client::status_row> rows,
+                       const client::status_row& r) {
+  const auto assessor = std::ranges::find_if(rows, [](const client::status_row& o) { return o.assessed.has_value(); });
+  const auto row_of = [&](const health::condition& c) {
+    const auto own = c.member.empty() ? rows.end() : std::ranges::find(rows, c.member, &client::status_row::name);
+    return own != rows.end() ? own : assessor != rows.end() ? assessor : rows.begin();
+  };
+  w.key("conditions").begin_array();
+  for (const health::condition& c : all)
+    if (&*row_of(c) == &r) append_condition(w, c);
+  w.end_array();
+}
+
 void append_rows(json_writer& w, std::span<const client::status_row> rows) {
+  const std::vector<health::condition> conditions = health::conditions_in(rows);
   w.begin_array();
   for (const auto& r : rows) {
     w.begin_object().text("id", hex64(r.id.value())).text("name", r.name);
@@ -77,7 +92,9 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
       w.text("role", unreachable);
       for (std::size_t i = 3; i < status_columns.size(); ++i) w.key(status_columns[i]).null();
       for (const char* key : {"quota_bytes", "nearly_full", "speaks"}) w.key(key).null();
-      w.text("error", r.error).end_object();
+      w.text("error", r.error);
+      append_conditions(w, conditions, rows, r);
+      w.end_object();
       continue;
     }
     w.text("role", client::role_of(r)).text_or_null("leader", r.leader ? hex64(r.leader.value()) : "");
@@ -89,9 +106,9 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     if (r.memory_bytes != 0) w.number("memory_limit_bytes", r.memory_bytes).number("all_stores_bytes", r.stores_bytes);
     w.number_or_null("disk_bytes", !r.of_keyspace, r.disk_bytes);
     w.text("version", r.version).number("lag", r.lag);
-    w.number_or_null("quota_bytes", r.has_store(), quota_of(r));
+    w.number_or_null("quota_bytes", r.has_store(), health::quota_of(r));
     if (r.has_store())
-      w.boolean("nearly_full", is_nearly_full(r, rows));
+      w.boolean("nearly_full", health::is_nearly_full(r, rows));
     else
       w.key("nearly_full").null();
     w.number("speaks", std::uint64_t{r.speaks});
@@ -105,7 +122,8 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     if (r.timing) append_patience(w, *r.timing);
     if (r.hotstuff) append_hotstuff(w, *r.hotstuff);
     append_groups(w, r);
-    if (const std::string why = corruption_of(r); !why.empty()) w.text("corrupt", why);
+    if (const std::string why = health::corruption_of(r); !why.empty()) w.text("corrupt", why);
+    append_conditions(w, conditions, rows, r);
     w.end_object();
   }
   w.end_array();
@@ -136,21 +154,18 @@ coro::task<int> status(command_context* s, bool verified, bool checked) {
     if (rows.has_error()) co_return complain(rows.error());
     if (!verified) {
       const int code = print(s->json ? status_json(*rows) : status_table(*rows, output_columns().value_or(SIZE_MAX)));
-      for (const std::string& note :
-           {mixed_versions(*rows), nearly_full(*rows), scarce_memory(*rows), expiring_certificates(*rows),
-            changed_patience(*rows), differing_routes(*rows), inherited_closure(*rows), open_default(*rows),
-            skewed_clocks(*rows), archive_age(*rows)})
-        if (!note.empty()) remark(note);
-      const client::metrics_reply own = co_await glance_at_metrics(s);
-      for (const std::string& note : {exposed(own), full_keyspaces(own)})
-        if (!note.empty()) remark(note);
+      const std::vector<health::condition> conditions = health::conditions_in(*rows, s->client.node_name());
+      remark_conditions(conditions, s->json);
+      const auto is_old = [](const health::condition& c) { return is(c, health::code::archive_old); };
+      if (const auto end = health::archive_end_of(*rows); end && std::ranges::none_of(conditions, is_old))
+        remark(end->text());
       // Programs read each line of standard output as a member.
-      if (const client::hotstuff_report* h = hotstuff_in(*rows); h != nullptr && !s->json)
+      if (const client::hotstuff_report* h = health::hotstuff_in(*rows); h != nullptr && !s->json)
         for (std::string& line : hotstuff_lines(*h)) write_message(std::move(line));
       if (const std::string line = group_leaders(*rows); !line.empty() && !s->json) write_message(line);
-      const std::string verdict = verdict_of(*rows, s->client.node_name());
-      if (!s->json) write_message(telemetry::plain_line(verdict));
-      co_return checked && !verdict.starts_with("healthy") ? config::exit_code::unavailable : code;
+      const std::string verdict = health::verdict_of(*rows, s->client.node_name());
+      if (!s->json) write_message(phrases::plain_line(verdict));
+      co_return checked && !health::is_healthy(conditions) ? config::exit_code::unavailable : code;
     }
     if (const auto hidden = hidden_hashes(*rows)) co_return complain(*hidden);
     const client::verification v = client::verify_all_groups(*rows);
@@ -188,14 +203,6 @@ std::string status_table(std::span<const client::status_row> rows, std::size_t w
   return in_columns(lines) + below;
 }
 
-std::string exposed(const client::metrics_reply& m) {
-  const std::uint64_t ports = reading_of(m, "tls.exposed_ports");
-  if (ports == 0) return {};
-  return m.node + " listens on " + std::to_string(ports) + (ports == 1 ? " port" : " ports") +
-         " beyond its machine without TLS: others on the network can read and change the traffic. Set tls.clients and "
-         "tls.members, or keep the ports on a trusted network";
-}
-
 std::string status_json(std::span<const client::status_row> rows) {
   json_writer w;
   append_rows(w, rows);
@@ -203,7 +210,7 @@ std::string status_json(std::span<const client::status_row> rows) {
 }
 
 std::optional<error> hidden_hashes(std::span<const client::status_row> rows) {
-  if (in_keyspace(rows))
+  if (health::in_keyspace(rows))
     return error(
         config::exit_code::unavailable,
         "members do not compare a single keyspace. Run 'quorumd status --verify' in the keyspace 'default': it "
@@ -241,11 +248,9 @@ command_spec status_command() {
               "entries that the node has not applied). The row of an unreachable node ends with the reason. That\n"
               "begins with 'refused, because' if the node runs, but its handshake fails.\n"
               "\n"
-              "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
-              "stores that use four fifths of their quota, certificates that expire within 30 days, members whose\n"
-              "election timeout a bad network has raised, and a node that answers beyond its machine without TLS.\n"
-              "They also tell if a tenant is full, if clocks or routes to keyspaces differ, or if 'default' is open\n"
-              "beside tenants.\n"
+              "Narrow terminals show fewer columns. Notes after the table name the conditions that it does not show,\n"
+              "such as a full tenant, a failing archive, or a certificate that expires soon. In JSON, each row has\n"
+              "'conditions'; those of the whole cluster are in the row of the node that answers.\n"
               "\n"
               "In a keyspace other than 'default', only the node that answers shows revision, keys and store_bytes.\n"
               "\n"

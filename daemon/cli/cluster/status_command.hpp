@@ -3,7 +3,6 @@
 #include "daemon/cli/cluster/hash.hpp"
 #include "daemon/cli/framework/command_error.hpp"
 #include "daemon/protocol/cluster_status.hpp"
-#include "daemon/protocol/metrics.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -16,13 +15,11 @@ namespace quorumd::cli {
 /// The table for people: a heading and a line for each node. Omits less important columns if the table is wider than
 /// `width`.
 [[nodiscard]] std::string status_table(std::span<const client::status_row> rows, std::size_t width = SIZE_MAX);
-/// A warning that a node listens beyond its machine without TLS; empty if it does not.
-[[nodiscard]] std::string exposed(const client::metrics_reply& m);
 /// An array of objects. For a node that did not answer, unknown values are null, and `error` has the reason.
 [[nodiscard]] std::string status_json(std::span<const client::status_row> rows);
-/// An object with that array as `members`, and the result of the comparison.
 /// The error of a command that compares hashes, if the answering node left them out.
 [[nodiscard]] std::optional<error> hidden_hashes(std::span<const client::status_row> rows);
+/// An object with the array of status_json() as `members`, and the result of the comparison.
 [[nodiscard]] std::string verified_json(std::span<const client::status_row> rows, const client::verification& v);
 
 } // namespace quorumd::cli

@@ -1,8 +1,9 @@
 #include "daemon/cli/cluster/voters_after.hpp"
 
 #include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/health/raft_conditions.hpp"
+#include "daemon/health/rows.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -33,7 +34,8 @@ bool votes(const client::member_row& row) {
 
 } // namespace
 
-voters_after::voters_after(const client::members_reply& now, const client::member_change& c) {
+voters_after::voters_after(const client::members_reply& now, const client::member_change& c,
+                           std::span<const client::status_row> rows) {
   for (const client::member_row& row : now.rows) {
     const client::member_spec* const changed = change_of(c, row);
     const bool leaves = changed != nullptr && takes_votes(c.action);
@@ -41,6 +43,8 @@ voters_after::voters_after(const client::members_reply& now, const client::membe
     if (leaves || !(votes(row) || comes)) continue;
     const bool renamed = changed != nullptr && c.action == member_action::replace && !changed->new_name.empty();
     names_.push_back(renamed ? changed->new_name : called(row));
+    const auto status = std::ranges::find(rows, row.id, &client::status_row::id);
+    if (changed == nullptr && status != rows.end() && !health::is_sound(*status, rows)) unsound_.push_back(called(row));
   }
   if (c.action == member_action::add && c.promote)
     for (const client::member_spec& m : c.members) names_.push_back(m.name);
@@ -48,14 +52,18 @@ voters_after::voters_after(const client::members_reply& now, const client::membe
 
 std::string voters_after::text() const {
   const std::size_t n = failures_survived();
-  return counted(names_.size(), "voter") + (names_.size() == 1 ? " is" : " are") + " left" +
-         (names_.empty() ? std::string() : " (" + listed(names_) + ")") + ": the cluster survives " +
-         (n == 0 ? std::string("no failure") : counted(n, "failure"));
+  std::string out = counted(names_.size(), "voter") + (names_.size() == 1 ? " is" : " are") + " left";
+  if (!names_.empty()) out += " (" + listed(names_) + ")";
+  if (!unsound_.empty()) out += ", but " + listed(unsound_) + " cannot help to commit now (see 'quorumd status')";
+  if (!unsound_.empty() && !has_majority()) return out + ": the cluster would have no majority";
+  return out + ": the cluster survives " + (n == 0 ? std::string("no failure") : counted(n, "failure"));
 }
 
 std::string voters_after::json() const {
   json_writer w;
-  w.begin_object().texts("voters", names_).number("failures_survived", failures_survived()).end_object();
+  w.begin_object().texts("voters", names_).number("failures_survived", failures_survived());
+  if (!unsound_.empty()) w.texts("unsound", unsound_);
+  w.end_object();
   return w.line();
 }
 
@@ -67,7 +75,7 @@ std::string why_not_promoted(const client::member_change& c, std::span<const cli
     if (!row->learner) return m.name + " is a voter already";
     if (c.force) continue;
     if (!row->error.empty()) return m.name + " does not answer: start it first, or use --force";
-    if (!serves_all_groups(*row, rows)) return m.name + " lags in a further group" + advice;
+    if (!health::serves_all_groups(*row, rows)) return m.name + " lags in a further group" + advice;
     if (!row->applied || row->lag > learner_lag_max)
       return m.name + " is " + std::to_string(row->lag) + " entries behind" + advice;
   }

@@ -13,12 +13,17 @@ namespace quorumd::cli {
 /// The voters of a cluster after a change of its members.
 class voters_after {
  public:
-  /// `now` has the members before the change.
-  voters_after(const client::members_reply& now, const client::member_change& c);
+  /// `now` has the members before the change. A member that has no row in `rows` counts as sound.
+  voters_after(const client::members_reply& now, const client::member_change& c,
+               std::span<const client::status_row> rows = {});
 
   [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
-  /// How many of the voters may fail at the same time.
-  [[nodiscard]] std::size_t failures_survived() const { return names_.empty() ? 0 : (names_.size() - 1) / 2; }
+  /// Whether the sound voters are a majority.
+  [[nodiscard]] bool has_majority() const { return 2 * unsound_.size() < names_.size(); }
+  /// How many of the sound voters may fail at the same time.
+  [[nodiscard]] std::size_t failures_survived() const {
+    return has_majority() ? (names_.size() - 1) / 2 - unsound_.size() : 0;
+  }
   /// `1 voter is left (n3): the cluster survives no failure`
   [[nodiscard]] std::string text() const;
   /// The same as a JSON object, with a line end.
@@ -26,6 +31,7 @@ class voters_after {
 
  private:
   std::vector<std::string> names_;
+  std::vector<std::string> unsound_; ///< those of them that are down, or cannot help to commit
 };
 
 /// Why the leader would refuse the promotion, by the status of the members; empty if it would not.

@@ -1,9 +1,9 @@
 #include "daemon/cli/console/cluster_view.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
-#include "daemon/cli/framework/troubles.hpp"
+#include "daemon/health/assessment.hpp"
+#include "daemon/health/hotstuff_conditions.hpp"
 
 #include <algorithm>
 #include <array>
@@ -68,7 +68,9 @@ void append_member(json_writer& w, const node_sight& n, const client::metrics_re
     w.text("role", "unreachable").text("error", r.error).end_object();
     return;
   }
-  w.text("role", client::role_of(r)).boolean("learner", r.learner).boolean("corrupt", !corruption_of(r).empty());
+  w.text("role", client::role_of(r))
+      .boolean("learner", r.learner)
+      .boolean("corrupt", !health::corruption_of(r).empty());
   w.text("version", r.version).number("term", r.term.value()).number("revision", r.revision.value());
   w.number("lag", r.lag).number("keys", r.keys);
   w.number_or_null("disk_bytes", !r.of_keyspace, r.disk_bytes);
@@ -89,8 +91,9 @@ void append_member(json_writer& w, const node_sight& n, const client::metrics_re
   w.end_object();
 }
 
-void append_trouble(json_writer& w, const trouble& t) {
+void append_trouble(json_writer& w, const health::condition& t) {
   w.begin_object().text("severity", name_of(t.how)).text("member", t.member).text("title", t.title);
+  w.text("code", t.code).number("since_unix_ms", t.since_ms).text("help", health::help_for(t));
   w.text("text", t.advice.empty() ? t.text : t.text + " " + t.advice).texts("commands", t.commands).end_object();
 }
 
@@ -259,12 +262,12 @@ std::string cluster_view::json(std::uint64_t after) const {
   for (const node_sight& n : last_) append_member(w, n, same_node(earlier_, n));
   w.end_array().key("troubles").begin_array();
   if (error_.empty() && !rows.empty())
-    for (const trouble& t : troubles_of(rows)) append_trouble(w, t);
+    for (const health::condition& t : health::conditions_in(rows)) append_trouble(w, t);
   w.end_array();
   w.key("hotstuff").begin_array();
-  if (const client::hotstuff_report* h = hotstuff_in(rows)) {
+  if (const client::hotstuff_report* h = health::hotstuff_in(rows)) {
     for (const std::string& line : hotstuff_lines(*h)) w.text(line);
-    w.text("the cluster " + survival_of(*h));
+    w.text("the cluster " + health::survival_of(*h));
   }
   w.end_array();
   append_put(w);

@@ -2,7 +2,7 @@
 
 #include "config/utf8.hpp"
 #include "consensus/types/hex.hpp"
-#include "daemon/telemetry/plain_line.hpp"
+#include "daemon/phrases/plain_line.hpp"
 
 #include <absl/strings/escaping.h>
 
@@ -13,10 +13,6 @@
 
 namespace quorumd::cli {
 namespace {
-
-std::uint8_t byte_at(std::string_view s, std::size_t i) {
-  return static_cast<std::uint8_t>(s[i]);
-}
 
 error bad_escape(std::size_t at, const std::string& what) {
   return usage("column " + std::to_string(at + 1) + ": " + what);
@@ -31,36 +27,6 @@ bool is_utf8(std::string_view bytes) {
     bytes.remove_prefix(n);
   }
   return true;
-}
-
-void append_escaped(std::string& out, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const std::uint8_t c = byte_at(bytes, 0);
-    std::size_t n = 1;
-    if (c == '\t') {
-      out += "\\t";
-    } else if (c == '\n') {
-      out += "\\n";
-    } else if (c == '\\') {
-      out += "\\\\";
-    } else if (c < 0x20 || c == 0x7f || config::character_bytes(bytes) == 0) {
-      append_hex_escape(out, c);
-    } else if (c == 0xc2 && byte_at(bytes, 1) < 0xa0) { // C1: terminals obey these control characters too
-      n = 2;
-      append_hex_escape(out, c);
-      append_hex_escape(out, byte_at(bytes, 1));
-    } else {
-      n = config::character_bytes(bytes);
-      out.append(bytes.substr(0, n));
-    }
-    bytes.remove_prefix(n);
-  }
-}
-
-std::string escaped_text(std::string_view bytes) {
-  std::string out;
-  append_escaped(out, bytes);
-  return telemetry::plain_line(out);
 }
 
 result<void> append_unescaped(std::string& out, std::string_view text) {
@@ -107,39 +73,6 @@ std::string shown(std::string_view bytes) {
   return "'" + escaped_text(bytes.substr(0, shown_max)) + (bytes.size() > shown_max ? "…'" : "'");
 }
 
-std::string shell_word(std::string_view text) {
-  const auto is_plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-           std::string_view("._-:/=@%+,[]").find(c) != std::string_view::npos;
-  };
-  if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
-  std::string out = "'";
-  for (const char c : telemetry::plain_line(text)) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
-
-std::string grouped(std::uint64_t number) {
-  std::string digits = std::to_string(number);
-  for (std::size_t at = digits.size(); at > 3; at -= 3) digits.insert(at - 3, 1, ',');
-  return digits;
-}
-
-std::string counted(std::uint64_t number, std::string_view noun) {
-  std::string out = grouped(number) + " ";
-  out += noun;
-  if (number != 1) out += 's';
-  return out;
-}
-
-std::string listed(std::span<const std::string> names) {
-  std::string out;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (i != 0) out += i + 1 == names.size() ? " and " : ", ";
-    append_escaped(out, names[i]);
-  }
-  return out;
-}
-
 std::vector<std::size_t> columns_that_fit(std::span<const std::size_t> widths, std::size_t width,
                                           std::span<const std::size_t> first_to_go) {
   std::vector<std::size_t> shown_ones(widths.size());
@@ -158,7 +91,7 @@ std::string in_columns(std::span<const std::vector<std::string>> cells) {
   if (cells.empty()) return {};
   std::vector<std::vector<std::string>> lines(cells.begin(), cells.end());
   for (auto& line : lines)
-    for (std::string& cell : line) cell = telemetry::plain_line(cell);
+    for (std::string& cell : line) cell = phrases::plain_line(cell);
   std::vector<std::size_t> widths(lines.front().size());
   for (const auto& line : lines)
     for (std::size_t i = 0; i < std::min(widths.size(), line.size()); ++i)

@@ -3,29 +3,15 @@
 #include "coro/task_group.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/hotstuff_status.hpp"
+#include "daemon/health/rows.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
 #include <utility>
 
 namespace quorumd::cli {
 namespace {
 
 using sights = boost::system::result<std::vector<node_sight>, client::call_error>;
-
-std::string scaled(double value, double step, std::span<const char* const> units) {
-  std::size_t unit = 0;
-  while (value >= step * 0.9995 && unit + 1 < units.size()) {
-    value /= step;
-    ++unit;
-  }
-  char text[32];
-  const int decimals = unit == 0 || value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2;
-  std::snprintf(text, sizeof text, "%.*f%s", decimals, value, units[unit]);
-  return text;
-}
 
 } // namespace
 
@@ -37,7 +23,8 @@ fleet::~fleet() = default;
 
 /// A HotStuff member answers only its own operators.
 void fleet::keep_reachable(std::vector<client::status_row>& rows) {
-  if (hotstuff_in(rows) != nullptr) std::erase_if(rows, [](const client::status_row& r) { return !r.hotstuff; });
+  if (health::hotstuff_in(rows) != nullptr)
+    std::erase_if(rows, [](const client::status_row& r) { return !r.hotstuff; });
 }
 
 coro::task<void> fleet::stop() {
@@ -128,25 +115,6 @@ client::client* fleet::client_of(const client::status_row& row) {
   return client.get();
 }
 
-coro::task<client::metrics_reply> glance_at_metrics(command_context* s) {
-  const coro::time_point deadline = std::min(s->deadline(), s->loop.now() + std::chrono::seconds(1));
-  client::client_body body = client::metrics_request{};
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  const auto* const m = body_of<client::metrics_reply>(answer);
-  co_return m != nullptr ? *m : client::metrics_reply();
-}
-
-std::string full_keyspaces(const client::metrics_reply& m) {
-  const std::uint64_t full = reading_of(m, "keyspaces.full");
-  if (full == 0) return {};
-  std::vector<std::string> names;
-  for (const client::reading& r : m.readings)
-    if (r.name == "tenant.full" && r.value != 0) names.push_back(r.of);
-  return "puts are refused in " + counted(full, "full keyspace") + ": " +
-         (names.size() == full ? listed(names) : "see 'quorumd keyspace list'") +
-         ". Delete keys, or run 'quorumd keyspace update NAME --quota SIZE'";
-}
-
 metrics::histogram measured(const client::metrics_reply& now, const client::metrics_reply* earlier,
                             std::string_view name, std::string_view of) {
   const auto find = [&](const client::metrics_reply& m) -> const metrics::histogram* {
@@ -170,21 +138,6 @@ const client::metrics_reply* same_node(const std::vector<node_sight>& earlier, c
   const auto e = std::find_if(earlier.begin(), earlier.end(), [&](const auto& o) { return o.row.id == n.row.id; });
   if (e == earlier.end() || !e->metrics || !n.metrics || e->metrics->up > n.metrics->up) return nullptr;
   return &*e->metrics;
-}
-
-std::string short_time(double nanoseconds) {
-  static constexpr std::array<const char*, 4> units{"ns", "us", "ms", "s"};
-  return scaled(nanoseconds, 1000, units);
-}
-
-std::string short_number(double number) {
-  static constexpr std::array<const char*, 4> units{"", "k", "M", "G"};
-  return scaled(number, 1000, units);
-}
-
-std::string short_bytes(double bytes) {
-  static constexpr std::array<const char*, 5> units{"B", "KiB", "MiB", "GiB", "TiB"};
-  return scaled(bytes, 1024, units);
 }
 
 } // namespace quorumd::cli

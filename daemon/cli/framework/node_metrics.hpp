@@ -2,6 +2,7 @@
 
 #include "coro/task.hpp"
 #include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/escapes.hpp"
 #include "daemon/client/client.hpp"
 
 #include <map>
@@ -54,11 +55,6 @@ class fleet {
   std::map<std::string, std::unique_ptr<client::client>> clients_; ///< the address is the key
 };
 
-/// The metrics of the session's member; empty if they do not come within a second.
-[[nodiscard]] coro::task<client::metrics_reply> glance_at_metrics(command_context* s);
-/// A note about the tenants that refuse puts; empty if none does.
-[[nodiscard]] std::string full_keyspaces(const client::metrics_reply& m);
-
 /// The histogram with this name, without the values before `earlier` if that is set. Empty if there is none.
 [[nodiscard]] metrics::histogram measured(const client::metrics_reply& now, const client::metrics_reply* earlier,
                                           std::string_view name, std::string_view of = {});
@@ -67,12 +63,5 @@ class fleet {
                                        std::string_view of = {});
 /// The metrics in an earlier sight of the same run of this node, or null.
 [[nodiscard]] const client::metrics_reply* same_node(const std::vector<node_sight>& earlier, const node_sight& n);
-
-/// 850ns, 12.3us, 4.56ms, 1.2s
-[[nodiscard]] std::string short_time(double nanoseconds);
-/// 12.3k, 4.56M
-[[nodiscard]] std::string short_number(double number);
-/// 512B, 12.3KiB
-[[nodiscard]] std::string short_bytes(double bytes);
 
 } // namespace quorumd::cli

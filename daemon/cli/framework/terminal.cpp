@@ -2,8 +2,8 @@
 
 #include "config/exit_codes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/phrases/plain_line.hpp"
 #include "daemon/telemetry/logging.hpp"
-#include "daemon/telemetry/plain_line.hpp"
 
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -69,7 +69,7 @@ void write_message(std::string line) {
 
 void complain(std::string_view message) {
   if (messages_are_logged) return telemetry::critical("start_failed", "{error}", message);
-  if (!messages_are_json) return write_message("quorumd: " + telemetry::plain_line(message));
+  if (!messages_are_json) return write_message("quorumd: " + phrases::plain_line(message));
   write_message(json_writer().begin_object().text("error", message).end_object().take());
 }
 
@@ -87,7 +87,7 @@ int complain(const error& e) {
 
 void remark(std::string_view message) {
   if (messages_are_logged) return telemetry::warn("start_note", "{detail}", message);
-  if (!messages_are_json) return write_message("quorumd: note: " + telemetry::plain_line(message));
+  if (!messages_are_json) return write_message("quorumd: note: " + phrases::plain_line(message));
   write_message(json_writer().begin_object().text("note", message).end_object().take());
 }
 
@@ -102,7 +102,7 @@ bool can_ask() {
 }
 
 bool says_yes(std::string_view question) {
-  std::fprintf(stderr, "%s [y/N] ", telemetry::plain_line(question).c_str());
+  std::fprintf(stderr, "%s [y/N] ", phrases::plain_line(question).c_str());
   std::fflush(stderr);
   std::string answer;
   for (char c = 0; ::read(STDIN_FILENO, &c, 1) == 1 && c != '\n';)

@@ -29,9 +29,4 @@ std::string span_text(const kv::time_span& s) {
   return s.from_s == s.until_s ? from : from + ".." + coro::utc_text(std::uint64_t{1000} * s.until_s);
 }
 
-std::string time_since(std::uint64_t then_ms, std::uint64_t now_ms) {
-  const std::uint64_t seconds = (now_ms - std::min(then_ms, now_ms)) / 1000;
-  return seconds == 0 ? "0s" : absl::FormatDuration(absl::Seconds(seconds));
-}
-
 } // namespace quorumd::cli

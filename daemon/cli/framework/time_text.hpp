@@ -12,7 +12,5 @@ namespace quorumd::cli {
 [[nodiscard]] result<std::uint64_t> parse_past_time(const std::string& text, std::uint64_t now_ms);
 /// One time in UTC, or `FROM..UNTIL`; empty if it is unknown.
 [[nodiscard]] std::string span_text(const kv::time_span& s);
-/// `1m5s`; 0 if the time is in the future.
-[[nodiscard]] std::string time_since(std::uint64_t then_ms, std::uint64_t now_ms);
 
 } // namespace quorumd::cli

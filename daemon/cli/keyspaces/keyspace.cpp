@@ -8,10 +8,11 @@
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/keyspace_calls.hpp"
 #include "daemon/cli/framework/node_metrics.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keyspaces/keyspace_load.hpp"
 #include "daemon/cli/keyspaces/keyspace_options.hpp"
+#include "daemon/health/assessment.hpp"
+#include "daemon/health/route_notes.hpp"
 #include "daemon/protocol/keyspaces.hpp"
 
 #include <algorithm>
@@ -140,8 +141,8 @@ coro::task<int> show_keyspace(command_context* s, const invocation* in) {
 coro::task<void> warn_of_routes(command_context* s) {
   const auto rows = co_await ask_members(s);
   if (rows.has_error()) co_return;
-  for (const std::string& note : {differing_routes(*rows), open_default(*rows)})
-    if (!note.empty()) remark(note);
+  for (const health::condition& c : health::route_notes(*rows))
+    if (!is(c, health::code::default_closed_by_others)) remark(health::line_of(c));
 }
 
 coro::task<int> create_keyspace(command_context* s, std::string name, client::keyspace_settings settings,

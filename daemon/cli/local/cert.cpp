@@ -5,7 +5,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/telemetry/plain_line.hpp"
+#include "daemon/phrases/plain_line.hpp"
 #include "wire/tls/authority.hpp"
 #include "wire/tls/pem.hpp"
 
@@ -107,7 +107,7 @@ int run_revoke(const invocation& in, const ca_folder& ca) {
 std::string text_of(const tls::certificate_facts& f) {
   const char* const kind = f.is_authority ? "  (a CA)" : f.is_user ? "  (a user)" : "";
   return "subject      " + f.subject + kind + "\nissuer       " + f.issuer + "\nnames        " +
-         telemetry::plain_line(joined(f.names)) + "\nvalid from   " + tls::time_text(f.begins) + "\nvalid until  " +
+         phrases::plain_line(joined(f.names)) + "\nvalid from   " + tls::time_text(f.begins) + "\nvalid until  " +
          tls::time_text(f.expires) + "  (" + validity(f) + ")\nkey          " + f.key + "\nserial       " + f.serial +
          "\nSHA-256      " + f.fingerprint + "\n";
 }

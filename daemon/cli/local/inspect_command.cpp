@@ -9,7 +9,7 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/etcd_files/bolt_reader.hpp"
 #include "daemon/etcd_files/etcd_import.hpp"
-#include "daemon/telemetry/plain_line.hpp"
+#include "daemon/phrases/plain_line.hpp"
 
 #include <cstdio>
 #include <utility>
@@ -80,7 +80,7 @@ class finding_printer {
     char columns[64];
     std::snprintf(columns, sizeof columns, "%12llu %9llu  %-8s  ", static_cast<unsigned long long>(found.offset),
                   static_cast<unsigned long long>(found.bytes), name_of(found.kind));
-    out_ += columns + telemetry::plain_line(found.text) + "\n";
+    out_ += columns + phrases::plain_line(found.text) + "\n";
   }
 
   void flush() {

@@ -2,8 +2,8 @@
 
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
-#include "daemon/telemetry/plain_line.hpp"
+#include "daemon/health/rows.hpp"
+#include "daemon/phrases/plain_line.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -124,7 +124,7 @@ class node_table {
     }
     for (const auto& d : now_.distributions)
       if (d.name == "peer.acknowledged")
-        part("acknowledged by " + telemetry::plain_line(d.of), get("peer.acknowledged", d.of));
+        part("acknowledged by " + phrases::plain_line(d.of), get("peer.acknowledged", d.of));
     stage(lines, at, "apply", get("put.apply"));
     if (!is_hotstuff) stage(lines, at, "answer", get("put.answer"));
     stage(lines, at, "reply", get("client.reply"));
@@ -172,7 +172,7 @@ class node_table {
     double scale = 0;
     for (const auto& d : now_.distributions) {
       if (d.name.empty() || std::find(names.begin(), names.end(), d.name) == names.end()) continue;
-      line l{.label = telemetry::plain_line(d.of.empty() ? d.name : d.name + " " + d.of),
+      line l{.label = phrases::plain_line(d.of.empty() ? d.name : d.name + " " + d.of),
              .values = measured(now_, earlier_, d.name, d.of),
              .unit = d.unit};
       if (l.values.count() == 0) continue;
@@ -252,7 +252,7 @@ std::string latency_table(const node_sight& n, const client::metrics_reply* earl
   out += std::string(", ") + client::name_of(n.row.role) + ", " + (earlier == nullptr ? "since its start " : "over ") +
          span_text(span) + (earlier == nullptr ? " ago" : "") + ": " + per_second("put.whole") + " puts/s, " +
          per_second("read.whole") + " reads/s\n";
-  if (n.row.timing) out += "  " + patience_text(*n.row.timing) + "\n\n";
+  if (n.row.timing) out += "  " + health::patience_text(*n.row.timing) + "\n\n";
   return out + node_table(n, earlier).text();
 }
 

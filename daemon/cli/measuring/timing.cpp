@@ -1,9 +1,8 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/hotstuff_status.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
+#include "daemon/health/rows.hpp"
 #include "daemon/protocol/verification.hpp"
 
 namespace quorumd::cli {
@@ -12,10 +11,10 @@ namespace {
 coro::task<int> show_timing(command_context* s) {
   const auto rows = co_await ask_members(s);
   if (rows.has_error()) co_return complain(rows.error());
-  if (hotstuff_in(*rows) != nullptr)
+  if (health::hotstuff_in(*rows) != nullptr)
     co_return complain(client::call_error(
         wire::request_errc::refused, "", "a HotStuff cluster does not measure its timeout. 'quorumd status' shows it"));
-  if (in_keyspace(*rows))
+  if (health::in_keyspace(*rows))
     co_return complain(
         client::call_error(wire::request_errc::refused, "",
                            "the timing is about the whole cluster, so only the keyspace 'default' shows it"));

@@ -1,8 +1,8 @@
 #include "daemon/cli/measuring/timing_table.hpp"
 
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -54,7 +54,7 @@ std::string paragraph_of(std::span<const client::status_row> rows, const client:
   const bool leads = r.role == raft::role::leader;
   const auto leader = std::ranges::find(rows, r.leader, &client::status_row::id);
   out += leads ? " leads" : leader == rows.end() ? " knows no leader" : " follows " + escaped_text(leader->name);
-  out += std::string(" (raft.timing: ") + client::name_of(t.mode) + ")\n  " + patience_text(t) + "\n";
+  out += std::string(" (raft.timing: ") + client::name_of(t.mode) + ")\n  " + health::patience_text(t) + "\n";
   if (t.mode == client::timing_mode::fixed) return out;
   if (t.false_elections != 0) out += "  " + counted(t.false_elections, "false election") + " since its start\n";
   if (leads) return out + "  a heartbeat leaves every " + timeout_text(t.heartbeat) + "\n";

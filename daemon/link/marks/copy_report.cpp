@@ -83,6 +83,7 @@ client::links_reply report_copies(const kv::store& s, const moment& now, std::ui
     row.size_bytes = s.copies()->bytes_of(prefix);
     row.limit_bytes = limits.of(prefix);
     const std::optional<mark> m = mark::parse(committed->value());
+    row.is_stopped = !m || m->diverged;
     if (!m) {
       row.note = "its checkpoint cannot be read. Run 'quorumd link reset' or 'quorumd link release'";
       continue;

@@ -46,6 +46,7 @@ client::site_row read_report(std::string_view text, const moment& now) {
     site.error_age += *site.report_age;
     if (f.find("read_age_ms") != nullptr) site.read_age = ms("read_age_ms") + *site.report_age;
     if (!is_stale(site)) site.mode = mode_named(f.text("mode"));
+    site.is_stopped = !is_stale(site) && f.flag("stopped");
   }
   return sound ? site : client::site_row{.error = "its report cannot be read"};
 }
@@ -133,6 +134,7 @@ std::string report_text(const client::site_row& site, const moment& received) {
                         {"error_age_ms", site.error_age.count()},
                         {"certificate_expiry", site.certificate_expiry_s}};
   if (site.read_age) o["read_age_ms"] = site.read_age->count();
+  if (site.is_stopped) o["stopped"] = true;
   return boost::json::serialize(o);
 }
 

@@ -1,6 +1,7 @@
 #include "daemon/node/control/control_plane.hpp"
 
 #include "daemon/node/control/group_set.hpp"
+#include "daemon/node/control/members/joining.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -30,7 +31,9 @@ control_plane::control_plane(group& first, raft_ordering& its_raft, group_set& g
     , gathering_(context_.loop, context_.outside.board, context_.peers, context_.outside.transport)
     , requests_(context_, admin_, relay_, gathering_, first.the_keyspace())
     , router_(first.keyspaces(), groups)
-    , memory_({context_.options.self.id, context_.machine.queues().memory(), context_.outside.transport, cluster_}) {}
+    , memory_({context_.options.self.id, context_.machine.queues().memory(), context_.outside.transport, cluster_}) {
+  report_joining();
+}
 
 // --- a turn ---
 
@@ -49,6 +52,7 @@ void control_plane::maintain() {
   context_.admitted.set_removed(guard_.is_removed() ? guard_.removal() : std::string());
   if (has_just_learned) context_.queues.refuse(request_errc::not_leader, guard_.removal());
   maintain_routes();
+  report_joining();
   if (group_count() > 1) {
     cluster_.post_standing(context_.machine.ready().holds());
     look_at_learners();
@@ -103,6 +107,7 @@ void control_plane::end() {
 
 void control_plane::members_changed() {
   admin_.members_changed();
+  report_joining();
   streams_.admit(context_.state.members(), cluster_.tracker().reachable());
   guard_.check();
 }
@@ -132,6 +137,15 @@ bool control_plane::take(node_id from, std::uint64_t query, const client::status
 
 // --- health ---
 
+void control_plane::report_joining() {
+  const wire::local_identity& self = context_.options.self;
+  const bool awaits = awaits_vote(self.id, cluster_.tracker().newest(), context_.state.members().roster(),
+                                  group_count() > 1 ? context_.outside.board.groups() : group_board::standings());
+  if (std::exchange(is_joining_, awaits) == awaits) return;
+  context_.machine.conditions().post("vote", awaits ? std::vector{joining_member(self.name)}
+                                                    : std::vector<health::condition>());
+}
+
 void control_plane::describe(client::status_row& row) const {
   const auto known = routes_ != nullptr ? routes_->now() : nullptr;
   if (row.id != context_.options.self.id) { // the routes of a silent member stay in force
@@ -147,18 +161,6 @@ void control_plane::describe(client::status_row& row) const {
   if (routes_ == nullptr) return;
   row.routes = routes_->report();
   row.default_closure = known->closure(cluster_.tracker().newest());
-}
-
-std::string control_plane::trouble_elsewhere() const {
-  if (groups_.count() == 1) return {};
-  group_board::standings all = context_.outside.board.groups();
-  for (std::size_t n = 2; n <= groups_.count(); ++n) {
-    const group_standing& s = all[group_id(n)];
-    const std::string name = "group " + std::to_string(n);
-    if (!s.corrupt.empty()) return "this member is corrupt in " + name;
-    if (!s.ready) return s.leader ? "this member is catching up with " + name : name + " has no leader";
-  }
-  return {};
 }
 
 } // namespace quorumd::node

@@ -39,10 +39,10 @@ class control_plane final : public raft_supervisor {
   void take(node_id from, const wire::relay_reply& m) override { relay_.answered(from, m); }
   void describe(client::status_row& row) const override;
   void describe(client::members_reply& all) const override { admin_.describe(all); }
-  [[nodiscard]] std::string trouble_elsewhere() const override;
   admin_services administration() override { return {.members = &requests_, .keyspaces = &router_}; }
 
   void maintain_routes();
+  void report_joining();
   void look_at_learners();
   /// By the applied roster; 0: it names no number.
   [[nodiscard]] std::size_t group_count() const { return context_.state.members().roster().groups.count; }
@@ -64,6 +64,7 @@ class control_plane final : public raft_supervisor {
   group_router router_;
   member_memory memory_;
   log_index posted_members_;
+  bool is_joining_ = false;    ///< as the board has it
   coro::time_point next_look_; ///< at the learners
 };
 

@@ -2,6 +2,7 @@
 
 #include "consensus/storage/data_directory.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -70,6 +71,7 @@ client::status_row replica_health::row() const {
   const applier& state = machine_.state_to_change();
   const kv::store& store = state.store();
   const storage::wal_stats log = resources_.wal.stats();
+  const coro::duration backlog = std::max<coro::duration>(log.backlog, resources_.reports.disk_wait());
   client::status_row r{.id = self.id,
                        .name = self.name,
                        .address = self.client_address,
@@ -88,7 +90,7 @@ client::status_row replica_health::row() const {
                        .keys_hash = state.is_witness() ? 0 : store.keys_hash(),
                        .compacted = store.compacted(),
                        .open = machine_.ready().holds() && !state.is_witness() && !store.accounts().enabled(),
-                       .log_backlog_s = static_cast<std::uint32_t>(log.backlog / std::chrono::seconds(1))};
+                       .log_backlog_s = static_cast<std::uint32_t>(backlog / std::chrono::seconds(1))};
   r.group = resources_.snapshots.group;
   r.calendar_ms = turn_.loop.timers().the_clock().calendar_ms();
   r.archived_ms = turn_.stages.metrics().snapshots_sent.archived_unix_ms;
@@ -102,6 +104,7 @@ client::status_row replica_health::row() const {
   r.corrupt = turn_.admitted.corrupt();
   r.lacks_entries = resources_.wal.lacks_entries();
   r.diverged = has_diverged_;
+  r.reported = machine_.conditions().reported(turn_.loop.now());
   return r;
 }
 

@@ -100,6 +100,7 @@ void status_collector::answered(coro::time_point now, node_id from, std::uint64_
     answer->learner = row->learner;
     *row = std::move(*answer);
     row->error.clear();
+    row->assessed.reset();
   } else {
     row->error = "its answer cannot be read: " + answer.error().what();
   }

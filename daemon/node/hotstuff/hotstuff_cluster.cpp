@@ -3,6 +3,7 @@
 #include "consensus/types/hex.hpp"
 #include "daemon/ledger/succession.hpp"
 #include "daemon/node/hotstuff/own_quota.hpp"
+#include "daemon/phrases/phrases.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -189,11 +190,15 @@ void hotstuff_cluster::take(node_id from, const wire::status_answer& m) {
   status_.answered(context_.now(), from, m.id, std::move(row));
 }
 
-/// The check's read proves a commit, but the others commit without this member's disk. A full one has its own alarm.
-std::string hotstuff_cluster::trouble_elsewhere() const {
-  if (driver_.journal_wait() < wait_limit(context_.options) || !context_.outside.wal.accepting_puts()) return {};
-  return "this member's vote has waited for its disk for " +
-         std::to_string(driver_.journal_wait() / std::chrono::seconds(1)) + " s";
+/// A probe's read proves a commit, but the others commit without this member's disk. A full one has its own alarm.
+void hotstuff_cluster::add_stalled_vote(client::status_row& row) const {
+  if (driver_.journal_wait() < wait_limit(context_.options) || !context_.outside.wal.accepting_puts()) return;
+  row.reported.push_back({.code = name_of(health::code::vote_stalled),
+                          .member = row.name,
+                          .title = phrases::escaped_text(row.name) + " is not ready",
+                          .text = "Its vote has waited for its disk for " +
+                                  std::to_string(driver_.journal_wait() / std::chrono::seconds(1)) + " s.",
+                          .advice = "Repair or relieve that disk."});
 }
 
 bool hotstuff_cluster::reads_await_commit() const {
@@ -215,6 +220,7 @@ client::status_row hotstuff_cluster::own_row() const {
   if (driver_.core() != nullptr && driver_.core()->has_timed_out()) row.votes = client::voter_state::timed_out;
   if (progress_.misses_votes() || snapshots_.repair().is_active()) row.votes = client::voter_state::not_voting;
   if (progress_.votes_slowly()) row.votes = client::voter_state::slow_disk;
+  add_stalled_vote(row);
   return row;
 }
 
@@ -241,6 +247,7 @@ void hotstuff_cluster::collect_status(status_receiver done) {
       row.role = row.id == leader() ? raft::role::leader : raft::role::follower;
       row.witness = false;
       row.timing.reset();
+      row.reported.clear();
       if (!row.memory_alarm.empty()) row.memory_alarm = "its memory is full";
       row.settings = context_.state.store().settings();
       std::erase_if(row.version, [](char c) { return c <= ' ' || c > '~'; });

@@ -47,7 +47,6 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   }
   [[nodiscard]] client::links_reply links() const override;
   [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }
-  [[nodiscard]] std::string trouble_elsewhere() const override;
   [[nodiscard]] bool reads_await_commit() const override;
   [[nodiscard]] client::members_reply members() const override;
   [[nodiscard]] client::members_reply applied_members() const override { return members(); }
@@ -72,6 +71,7 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] std::string approval_of(node_id id) const;
   [[nodiscard]] bool is_named_in(const ledger::charter& c) const;
   void measure();
+  void add_stalled_vote(client::status_row& row) const;
   void follow_charter();
   void admit(const std::vector<wire::member>& also);
 

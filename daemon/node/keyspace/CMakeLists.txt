@@ -5,7 +5,7 @@ quorumd_library(node_keyspace
           leases/lease_keeper.cpp leases/lease_service.cpp reads/later_pages.cpp reads/read_path.cpp
           reads/read_queue.cpp reads/read_server.cpp tenants/catalog_service.cpp tenants/catalog_writer.cpp
           tenants/tenant.cpp tenants/tenant_allowance.cpp tenants/tenant_cluster.cpp tenants/tenant_log.cpp
-          tenants/tenant_stores.cpp tenants/tenant_table.cpp upkeep/cluster_settings.cpp upkeep/history_limits.cpp
+          tenants/tenant_stores.cpp tenants/tenant_table.cpp upkeep/cluster_settings.cpp upkeep/feature_reports.cpp upkeep/history_limits.cpp
           upkeep/session_time.cpp
-  USES quorumd_coro quorumd_kv quorumd_kv_codec quorumd_node_common quorumd_node_state quorumd_protocol quorumd_types
+  USES quorumd_health quorumd_phrases quorumd_coro quorumd_kv quorumd_kv_codec quorumd_node_common quorumd_node_state quorumd_protocol quorumd_types
        quorumd_wire absl::btree)

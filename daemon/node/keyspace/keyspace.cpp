@@ -1,6 +1,7 @@
 #include "daemon/node/keyspace/keyspace.hpp"
 
 #include "daemon/node/keyspace/keyspace_host.hpp"
+#include "daemon/node/keyspace/upkeep/feature_reports.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -28,6 +29,7 @@ keyspace::keyspace(const keyspace_options& o, const turn_context& c, const depen
     , slice_cost_(o.slice_cost)
     , cluster_(d.cluster)
     , host_(d.host)
+    , conditions_(*o.conditions)
     , pending_(d.pending)
     , state_(d.state)
     , memory_(*o.memory)
@@ -223,6 +225,14 @@ bool keyspace::needs_upkeep() const {
 void keyspace::stopped_leading() {
   history_.stop_leading();
   sessions_.stop_leading();
+}
+
+void keyspace::note_archiver(const client::log_request& r) {
+  std::uint64_t& known_ms = context_.stages.metrics().snapshots_sent.archived_unix_ms;
+  const std::uint64_t future_ms = calendar().latest_ms + 1000; // such a time stems from a wrong clock
+  if (known_ms > future_ms) known_ms = 0;
+  if (r.archived_ms <= future_ms) known_ms = std::max(known_ms, r.archived_ms);
+  post_archiver(conditions_, r, now());
 }
 
 } // namespace quorumd::node

@@ -71,6 +71,7 @@ class keyspace final : public request_queue, private request_entry {
   ~keyspace() override { reads_.detach(); }
 
   [[nodiscard]] kv::keyspace_id id() const { return id_; }
+  [[nodiscard]] node_id member() const { return context_.ready.self(); }
   [[nodiscard]] schedule& turns() { return schedule_; }
 
   // --- for clients ---
@@ -91,13 +92,10 @@ class keyspace final : public request_queue, private request_entry {
   [[nodiscard]] calendar_bounds calendar() const {
     return cluster_.calendar(context_.loop.timers().the_clock().calendar_ms());
   }
-  /// An archiver reports that it has stored everything up to that time.
-  void note_archived(std::uint64_t unix_ms) {
-    std::uint64_t& known_ms = context_.stages.metrics().snapshots_sent.archived_unix_ms;
-    const std::uint64_t future_ms = calendar().latest_ms + 1000; // such a time stems from a wrong clock
-    if (known_ms > future_ms) known_ms = 0;
-    if (unix_ms <= future_ms) known_ms = std::max(known_ms, unix_ms);
-  }
+  /// An archiver's request says how far it has come, or why it fails.
+  void note_archiver(const client::log_request& r);
+  /// The whole member's.
+  [[nodiscard]] health::board& conditions() const { return conditions_; }
   /// Flushes the sink when this turn ends: for answers that it makes itself.
   void flush_later(reply_sink& s) { context_.sinks.add(s); }
   void keep_history(const answer_id& a, revision oldest) { reads_.keep_history(a, oldest); }
@@ -181,6 +179,7 @@ class keyspace final : public request_queue, private request_entry {
   const std::size_t slice_cost_;
   cluster_view& cluster_;
   keyspace_host& host_;
+  health::board& conditions_;
 
   const pending_table& pending_;
   coro::time_point applying_since_; ///< the turn in which the current command began

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "coro/clock.hpp"
+#include "daemon/health/board.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/kv/watch_hub.hpp"
 #include "daemon/node/keyspace/accounts/password_desk.hpp"
@@ -24,7 +25,8 @@ struct keyspace_options {
   std::size_t groups = 1;         ///< the cluster's number, if this member is asked for the first keyspace
   deletion_grace grace{};
   derived_settings derived{};
-  std::shared_ptr<memory_budget> memory = std::make_shared<memory_budget>(); ///< a node sets its own
+  std::shared_ptr<memory_budget> memory = std::make_shared<memory_budget>();     ///< a node sets its own
+  std::shared_ptr<health::board> conditions = std::make_shared<health::board>(); ///< all groups of a node share it
   revision_pin_options pins;
   password_desk::options passwords;
   lease_keeper::options leases;

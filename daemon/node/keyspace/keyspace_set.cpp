@@ -1,4 +1,6 @@
 #include "daemon/node/keyspace/keyspace_set.hpp"
+#include "daemon/health/member_conditions.hpp"
+#include "daemon/node/keyspace/upkeep/feature_reports.hpp"
 
 namespace quorumd::node {
 
@@ -26,7 +28,8 @@ keyspace_set::keyspace_set(const keyspace_options& o, const turn_context& c, con
     , table_(context_, turns_)
     , catalog_(context_, table_)
     , settings_(o.initial, state_, consensus_.log, c.observer, o.enforces_settings, o.derived)
-    , measured_(queues_.reached()) {
+    , measured_(queues_.reached())
+    , group_(d.group) {
   context_.options.compact_every = {};
   context_.options.passwords = o.passwords.for_tenant();
   queues_.set_owner(table_);
@@ -90,8 +93,8 @@ void keyspace_set::admit(write_request r) {
 
 void keyspace_set::admit(read_request r) {
   // The health of the root keyspace stands for the whole member.
-  if (!r.needs_data && !r.stale && !r.keyspace)
-    if (const std::string why = consensus_.cluster.trouble_elsewhere(); !why.empty())
+  if (!r.needs_data && !r.stale && !r.keyspace && root_.corrupt().empty()) // that has an error code of its own
+    if (const std::string why = health::why_unready(consensus_.cluster.own_status()); !why.empty())
       return context_.turn.sinks.failed(r.to, request_errc::no_quorum, why);
   if (keyspace* const k = keyspace_for(r.keyspace, r.to)) k->admit(std::move(r));
 }
@@ -132,8 +135,22 @@ void keyspace_set::maintain_memory() {
   });
 }
 
+/// Visits every tenant, so it is rarer where there are many.
+void keyspace_set::report_full_tenants() {
+  if (queues_.applied() == tenants_judged_at_ || root_.now() < next_judgement_) return;
+  if (table_.all().empty() && next_judgement_ == coro::time_point()) return;
+  tenants_judged_at_ = queues_.applied();
+  next_judgement_ = root_.now() + std::chrono::microseconds(200) * table_.all().size();
+  std::uint64_t count = 0;
+  std::vector<std::string> names;
+  for (const auto& [name, t] : table_.all())
+    if (t->the_keyspace().quota().is_full() && ++count <= keyspace_totals::named_max) names.emplace_back(name);
+  post_full_tenants(conditions(), group_, count, std::move(names));
+}
+
 void keyspace_set::maintain() {
   maintain_memory();
+  report_full_tenants();
   table_.maintain();
   settings_.maintain();
   const term leads_in = context_.log.serving_term();

@@ -76,6 +76,7 @@ class keyspace_set final : public state_machine {
     password_hasher* passwords;
     coro::worker* worker;
     kv::options store; ///< for new keyspaces
+    group_id group{1};
   };
   struct consensus {
     group_log& log;
@@ -120,6 +121,7 @@ class keyspace_set final : public state_machine {
   pending_table& pending() override { return pending_; }
   [[nodiscard]] const readiness& ready() const override { return ready_; }
   void caught_up() override { ready_.caught_up(); }
+  [[nodiscard]] health::board& conditions() const override { return root_.conditions(); }
   account_service& accounts() override { return root_.accounts(); }
   [[nodiscard]] bool has_due_settings() const override { return settings_.are_due(context_.log.serving_term()); }
   void answer_question(write_request r) override;
@@ -139,6 +141,7 @@ class keyspace_set final : public state_machine {
   /// Wakes the request's keyspace. Null: there is none, and the request has failed.
   [[nodiscard]] keyspace* keyspace_for(kv::keyspace_id id, const reply_to& to);
   void maintain_memory();
+  void report_full_tenants();
   void follow_standing();
   [[nodiscard]] keyspace_options with_one_counter(keyspace_options o);
 
@@ -158,6 +161,10 @@ class keyspace_set final : public state_machine {
   standing standing_;
   log_index measured_;           ///< the stage_recorder and the ordering know that the queues have come so far
   std::uint64_t last_round_ = 0; ///< the reads of all keyspaces in one turn share an index
+
+  const group_id group_;
+  log_index tenants_judged_at_; ///< only entries fill a tenant, or make room in it
+  coro::time_point next_judgement_;
 };
 
 } // namespace quorumd::node

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/health/board.hpp"
 #include "daemon/kv/watch.hpp"
 #include "daemon/node/common/members/member_answer.hpp"
 #include "daemon/node/common/requests/pending_table.hpp"
@@ -31,6 +32,8 @@ class state_machine {
   [[nodiscard]] virtual const readiness& ready() const = 0;
   /// See readiness::caught_up().
   virtual void caught_up() = 0;
+  /// The whole member's.
+  [[nodiscard]] virtual health::board& conditions() const = 0;
   /// Decides who may change the cluster.
   [[nodiscard]] virtual account_service& accounts() = 0;
   /// As leader: whether this member is about to propose settings of its configuration.

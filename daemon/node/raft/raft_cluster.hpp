@@ -89,7 +89,6 @@ class raft_cluster final : public cluster_view, public status_source {
   [[nodiscard]] client::members_reply applied_members() const override {
     return tracker_.listed(context_.state.members().roster());
   }
-  [[nodiscard]] std::string trouble_elsewhere() const override { return supervisor_->trouble_elsewhere(); }
   void copy_snapshot(const client::snapshot_request& r, snapshot_format f, kv::keyspace_id of,
                      snapshot_receiver done) override {
     if (of) return snapshots_.backups().ask(r, of, std::move(done));

@@ -39,7 +39,6 @@ class raft_supervisor {
   /// Adds to this member's row, or to that of a member which did not answer.
   virtual void describe(client::status_row&) const {}
   virtual void describe(client::members_reply&) const {}
-  [[nodiscard]] virtual std::string trouble_elsewhere() const { return {}; }
   [[nodiscard]] virtual admin_services administration() { return {}; }
 };
 

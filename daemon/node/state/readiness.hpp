@@ -42,6 +42,7 @@ class readiness {
   }
   /// Once true, it stays true.
   [[nodiscard]] bool holds() const { return ready_; }
+  [[nodiscard]] node_id self() const { return options_.self; }
   [[nodiscard]] bool joined() const { return options_.joined; }
   [[nodiscard]] log_index recovered() const { return options_.recovered; }
   /// Whether this member is one of the cluster's first, and started without a committed entry.

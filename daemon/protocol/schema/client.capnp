@@ -97,6 +97,8 @@ struct LogRequest {  # see client::log_request
   stored @5 :UInt64;
   archivedMs @6 :UInt64;
   fingerprint @7 :UInt64;
+  failure @8 :Text;
+  hasBegunToWork @9 :Bool;
 }
 
 struct LogReply {  # see client::log_reply
@@ -148,6 +150,7 @@ struct SnapshotRequest {
   atLeast @2 :UInt64;  # a log index; 0: everything that the node has applied
   group @3 :UInt16;  # a cluster with one group ignores it
   stale @4 :Bool;  # a further group asks no majority first
+  forArchive @5 :Bool;  # the copy does not count as a backup
 }
 
 struct WatchRequest {
@@ -358,6 +361,20 @@ struct StatusRow {
   diverged @50 :Bool;  # with `corrupt`: it has committed entries that the leader lacks
   historyYields @51 :Bool;  # its store compacts the history before the quota refuses a put
   memoryShort @52 :Bool;  # its own heap is near its memory limit
+  reported @53 :List(Condition);  # by its features
+  assessed @54 :List(Condition);  # the cluster's; null except in the row of the member that has collected the rows
+}
+
+struct Condition {  # see client::condition
+  code @0 :Text;
+  severity @1 :UInt8;  # 0 stops, 1 threatens, 2 note
+  member @2 :Text;
+  subject @3 :Text;
+  title @4 :Text;
+  text @5 :Text;
+  advice @6 :Text;
+  commands @7 :List(Text);
+  sinceMs @8 :UInt64;
 }
 
 struct Routes {
@@ -418,6 +435,7 @@ struct LinkRow {
   standby @10 :Bool;  # this member leaves the link to another one
   sizeBytes @11 :UInt64;
   limitBytes @12 :UInt64 = 0xffffffffffffffff;  # the default: none
+  isStopped @13 :Bool;  # it needs an operator
 }
 
 struct SiteRow {
@@ -431,6 +449,7 @@ struct SiteRow {
   certificateExpiry @7 :UInt64;  # Unix time in seconds; 0: none
   reportsEveryMs @8 :Int64;
   reportAgeMs @9 :Int64;  # negative: unknown
+  isStopped @10 :Bool;  # one of its links needs an operator
 }
 
 struct LinksReply {

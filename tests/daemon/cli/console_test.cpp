@@ -3,7 +3,6 @@
 #include "daemon/cli/console/key_tree_view.hpp"
 #include "daemon/cli/console/page_files.hpp"
 #include "daemon/cli/console/url_text.hpp"
-#include "daemon/cli/framework/troubles.hpp"
 
 #include <doctest/doctest.h>
 
@@ -55,12 +54,6 @@ node_sight seen_member(std::uint64_t id, raft::role role, std::chrono::milliseco
 std::vector<std::string> entries_of(tree_walk& w) {
   std::vector<std::string> out;
   for (const tree_entry& e : w.entries()) out.push_back(e.key);
-  return out;
-}
-
-std::vector<std::string> troubles_in(std::span<const client::status_row> rows) {
-  std::vector<std::string> out;
-  for (const trouble& t : troubles_of(rows)) out.push_back(t.title);
   return out;
 }
 
@@ -182,126 +175,6 @@ TEST_CASE("the stages of a put follow each other, and some run within the commit
   CHECK(find("put.apply").from == doctest::Approx(800'000));
   CHECK(all.back().name == "put.whole");
   CHECK(put_stages(*now.metrics, &*now.metrics).empty());
-}
-
-TEST_CASE("alarms say what to do, the worst first") {
-  std::vector<client::status_row> rows;
-  for (const node_sight& n :
-       {seen_member(1, raft::role::leader, 1s, 0, 0), seen_member(2, raft::role::follower, 1s, 0, 0),
-        seen_member(3, raft::role::follower, 1s, 0, 0)})
-    rows.push_back(n.row);
-  CHECK(troubles_in(rows).empty());
-  rows[2].error = "unreachable";
-  REQUIRE(troubles_in(rows) == std::vector<std::string>{"n3 does not answer"});
-  CHECK(troubles_of(rows)[0].text.find("survives no further failure") != std::string::npos);
-  CHECK(troubles_of(rows)[0].commands.back() == "quorumd member replace n3=HOST:PORT");
-  rows[0].error = "unreachable";
-  const auto lost = troubles_of(rows);
-  CHECK(lost[0].title == "No leader");
-  CHECK(lost[0].how == trouble::severity::stops);
-  CHECK(lost[0].text.find("1 of 3 voters answers, and a leader needs 2") != std::string::npos);
-  rows[0].error.clear();
-  rows[1].corrupt = "its hash differs at index 7";
-  CHECK(troubles_in(rows) == std::vector<std::string>{"n2 is corrupt", "n3 does not answer"});
-}
-
-TEST_CASE("the verdict does not count on a voter that lags") {
-  std::vector<client::status_row> rows;
-  for (std::uint64_t n = 1; n <= 3; ++n) {
-    rows.push_back(seen_member(n, n == 1 ? raft::role::leader : raft::role::follower, 1s, 0, 0).row);
-    rows.back().id = node_id(n);
-    rows.back().commit = log_index(n == 3 ? 10 : 30);
-  }
-  rows[1].earlier_commit = log_index(20); // the leader has just started
-  CHECK(verdict_of(rows).starts_with("degraded: n3 lags."));
-  CHECK(verdict_of(rows).ends_with("cannot lose a voter"));
-  SUBCASE("it is a learner") {
-    rows[2].learner = true;
-    CHECK(verdict_of(rows).starts_with("healthy"));
-  }
-  SUBCASE("the leader commits with a witness") {
-    rows[0].sole_copy = rows[1].witness = true;
-    CHECK(troubles_in(rows) == std::vector<std::string>{"Only n1 has the newest writes", "n3 lags"});
-  }
-  SUBCASE("a partition is the cause") {
-    rows[0].unreached = {node_id(3)};
-    rows[2].unreached = {node_id(1)};
-    CHECK(troubles_in(rows) == std::vector<std::string>{"n1 and n3 cannot reach each other"});
-  }
-  SUBCASE("the other follower is down") {
-    std::swap(rows[0].earlier_commit, rows[1].earlier_commit);
-    rows[1].error = "unreachable";
-    CHECK(verdict_of(rows).starts_with(
-        "unavailable: n3 lags. Writes wait until it has caught up. 2 of 3 voters answer."));
-    CHECK(troubles_of(rows).back().text == "unreachable.");
-  }
-  SUBCASE("the other follower is cut off from the leader") {
-    rows[0].unreached = {node_id(2)};
-    rows[1].unreached = {node_id(1)};
-    CHECK(verdict_of(rows).starts_with("unavailable: n3 lags."));
-    CHECK(verdict_of(rows).ends_with("links to the leader, and their disks."));
-  }
-  SUBCASE("it lags only in a further group") {
-    rows[1].earlier_commit = {};
-    for (client::status_row& r : rows)
-      r.further = {
-          {.leader = node_id(1), .term = term(1), .commit = r.commit, .applied = r.commit, .ready = r.name != "n3"}};
-    rows[0].further[0].earlier_commit = log_index(20);
-    CHECK(verdict_of(rows).starts_with("degraded: n3 lags in a group."));
-    rows[2].witness = rows[2].further[0].ready = true; // a witness is always ready
-    CHECK(verdict_of(rows).starts_with("degraded: n3 lags."));
-    rows[1].error = "unreachable";
-    CHECK(verdict_of(rows).starts_with("unavailable: n3 lags."));
-  }
-}
-
-TEST_CASE("the verdict names the worst problem, and the failures that the cluster survives") {
-  std::vector<client::status_row> rows;
-  for (std::uint64_t n = 1; n <= 5; ++n)
-    rows.push_back(seen_member(n, n == 1 ? raft::role::leader : raft::role::follower, 1s, 0, 0).row);
-  rows[4].certificate_days = 29;
-  CHECK(verdict_of(rows) == "healthy: the cluster survives the loss of 2 voters");
-  auto three = std::vector(rows.begin(), rows.begin() + 3);
-  three[1].id = node_id(2);
-  three[2].id = node_id(3);
-  three[1].unreached = {node_id(3)};
-  CHECK(verdict_of(three).starts_with("healthy")); // n3 has just started
-  SUBCASE("two followers cannot reach each other") {
-    three[2].unreached = {node_id(2)};
-    CHECK(verdict_of(three).starts_with("degraded: n2 and n3 cannot reach each other."));
-  }
-  SUBCASE("a disk is full") {
-    three[2].accepting = false;
-  }
-  SUBCASE("the leader commits with a witness") {
-    three[0].sole_copy = three[2].witness = true;
-    CHECK(verdict_of(three).starts_with("degraded: Only n1 has the newest writes."));
-  }
-  CHECK(verdict_of(three).ends_with("cannot lose a voter"));
-  CHECK(troubles_in(rows) == std::vector<std::string>{"Certificates expire soon"});
-  rows[4].certificate_days = 0;
-  CHECK(verdict_of(rows).starts_with("degraded: The certificate of n5 expires within a day"));
-  rows[4].certificate_days = 30;
-  CHECK(troubles_in(rows).empty());
-  for (const std::size_t i : {2U, 3U, 4U}) rows[i].witness = true;
-  CHECK(verdict_of(rows).ends_with("the loss of 1 voter")); // two members hold data
-  rows[4].error = "unreachable";
-  CHECK(verdict_of(rows) == "degraded: n5 does not answer. Start the member. If its machine or data is lost, replace "
-                            "it. The cluster now survives the loss of 1 voter");
-  rows[1].corrupt = "its hash differs";
-  CHECK(verdict_of(rows).starts_with("degraded: n2 is corrupt, and 1 further problem."));
-  CHECK(verdict_of(rows).ends_with("cannot lose a voter"));
-  rows[2].error = rows[3].error = "unreachable"; // the leader has not stepped down yet
-  CHECK(verdict_of(rows, "n2").starts_with("degraded"));
-  CHECK(
-      verdict_of(rows, "n1").starts_with("unavailable: No leader. Writes and linearizable reads wait. 2 of 5 voters"));
-  rows[1].certificate_days = 0;
-  CHECK(verdict_of(rows, "n1").find("'quorumd cert renew'. Otherwise: This is one") != std::string::npos);
-  rows.resize(3);
-  rows[0].error = "unreachable";
-  rows[1].certificate_days = -1;
-  rows[2].error.clear();
-  CHECK(verdict_of(rows).find("The witness may know of writes") != std::string::npos);
 }
 
 // The page asks nobody else and holds no markup for values to land in.

@@ -2,7 +2,7 @@
 #include "daemon/cli/cluster/hash.hpp"
 #include "daemon/cli/cluster/status_command.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
+#include "daemon/health/assessment.hpp"
 
 #include <doctest/doctest.h>
 
@@ -65,6 +65,14 @@ TEST_CASE("status json") {
         "\n");
 }
 
+namespace {
+std::string nearly_full(health::status_rows all) {
+  for (const health::condition& c : health::assess(all))
+    if (is(c, health::code::quota_nearly_used)) return health::line_of(c);
+  return {};
+}
+} // namespace
+
 // A note says how much of the quota is used, before puts are refused.
 TEST_CASE("status warns of a quota that is nearly used") {
   auto all = rows();
@@ -84,9 +92,9 @@ TEST_CASE("status warns of a quota that is nearly used") {
   CHECK(status_json(all).find(R"("quota_bytes":1000,"nearly_full":true)") != std::string::npos);
   auto yielding = all[2];
   yielding.history_bytes = 500;
-  CHECK(no_space(yielding).has_value());
+  CHECK(health::no_space(yielding).has_value());
   yielding.history_yields = yielding.accepting = true;
-  CHECK_FALSE(no_space(yielding).has_value());
+  CHECK_FALSE(health::no_space(yielding).has_value());
   CHECK(nearly_full({&yielding, 1}).empty());
   all[0].error = "no stream to it";
   all[2].error = all[0].error;
@@ -218,7 +226,7 @@ TEST_CASE("alarms") {
   CHECK(alarms_table(all).empty());
   all[0].accepting = false;
   CHECK(
-      no_space(all[0]) ==
+      health::no_space(all[0]) ==
       "the disk lacks the space for the next snapshot and storage.reserve_bytes. Puts are refused until there is more");
   all[0].role = raft::role::follower;
   CHECK(alarms_json(all) ==

@@ -1,5 +1,6 @@
-#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
+#include "daemon/health/assessment.hpp"
+#include "daemon/health/cluster_notes.hpp"
 
 #include <doctest/doctest.h>
 
@@ -54,12 +55,12 @@ n3: its version does not report its timing
 
 n4: unreachable at n4:2380
 )");
-  CHECK(changed_patience(timed_rows()) ==
+  CHECK(health::line_of(health::cluster_notes(timed_rows()).at(0)) ==
         "n2 has election timeout 1.42s: the leader was heard 681ms late. See 'quorumd timing'");
   std::vector<client::status_row> calm = timed_rows();
   for (const auto reason : {client::patience_reason::calm, client::patience_reason::idle}) {
     calm[1].timing->reason = reason;
-    CHECK(changed_patience(calm).empty());
+    CHECK(health::cluster_notes(calm).empty());
   }
   calm[1].timing->line.observed = 9s;
   CHECK(timing_text(calm).find("at most in 9 seconds, and by 0.3ms at p99.9 of 9 seconds") != std::string::npos);

@@ -1,7 +1,6 @@
 #include "tests/sim/lasting/degradation.hpp"
 
-#include "daemon/cli/framework/hotstuff_status.hpp"
-#include "daemon/cli/framework/troubles.hpp"
+#include "daemon/health/assessment.hpp"
 #include "daemon/node/control/control_plane.hpp"
 
 #include <algorithm>
@@ -19,7 +18,7 @@ constexpr coro::duration verdict_age = 6s;
 constexpr std::size_t narrow_bytes_a_second = 200'000;
 
 bool promises_to_survive(const std::string& verdict, const std::vector<client::status_row>& rows, node_id lost) {
-  const client::hotstuff_report* const h = cli::hotstuff_in(rows);
+  const client::hotstuff_report* const h = health::hotstuff_in(rows);
   if (h == nullptr) return verdict.find("survives the loss") != std::string::npos;
   const auto seat = std::ranges::find(h->seats, name_of(lost), &client::seat_row::name);
   return verdict.find("survives a ") != std::string::npos && seat != h->seats.end() &&
@@ -173,7 +172,7 @@ void degradation::ask_status() {
     const auto answered = [this, id](const std::vector<client::status_row>& rows) {
       verdict& v = verdicts_[id];
       v.last = clock_.now();
-      v.text = cli::verdict_of(rows, name_of(id));
+      v.text = health::verdict_of(rows, name_of(id));
       v.wrong_skew = wrong_skew(rows, id);
       check_silence(v, rows);
       for (const node_id voter : voters_)

@@ -15,6 +15,15 @@ function commandLine(text) {
   return h("li", {}, h("code", {}, text), copy);
 }
 
+/**
+ * @param {{code: string, since_unix_ms: number, help: string}} condition
+ * @returns {string}
+ */
+function originOf(condition) {
+  const since = condition.since_unix_ms ? ` since ${new Date(condition.since_unix_ms).toLocaleString()}` : "";
+  return `${condition.code}${since}. See ${condition.help}`;
+}
+
 export function showTroubles(c) {
   $("hotstuff").hidden = c.hotstuff.length === 0;
   $("hotstuff").replaceChildren(...c.hotstuff.map((line) => h("li", {}, line)));
@@ -38,7 +47,7 @@ export function showTroubles(c) {
         "article",
         { class: `trouble ${t.severity}` },
         h("h3", {}, t.title),
-        h("p", {}, t.text),
+        h("p", {}, t.text, t.code ? h("small", {}, originOf(t)) : null),
         t.commands.length
           ? h("ul", { class: "commands", "aria-label": "What to do" }, t.commands.map(commandLine))
           : null,

@@ -53,8 +53,6 @@ class cluster_view {
   [[nodiscard]] virtual client::links_reply links() const { return {}; }
   /// Whether this member's volume and the members' memory have room for puts.
   [[nodiscard]] virtual bool has_space() const = 0;
-  /// Why this member fails the health check, even if this group can serve a read; empty if it does not.
-  [[nodiscard]] virtual std::string trouble_elsewhere() const { return {}; }
   /// Whether unconfirmed reads only wait for a commit, so that no other member would be faster.
   [[nodiscard]] virtual bool reads_await_commit() const { return false; }
 

@@ -19,6 +19,8 @@ class process_reports {
 
   /// See client::status_row. From any loop.
   [[nodiscard]] virtual std::int32_t certificate_days() const { return -1; }
+  /// How long a probe of the idle disk has waited. From any loop.
+  [[nodiscard]] virtual coro::duration disk_wait() const { return {}; }
   /// Collects the measurements, and calls the receiver on that loop. False: it cannot do that now.
   [[nodiscard]] virtual bool measure(coro::loop&, const relayed_receiver&) const { return false; }
   /// Answers another member's operator about this member's clients, on that loop.

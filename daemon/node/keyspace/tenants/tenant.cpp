@@ -20,7 +20,7 @@ wire::local_identity identity_in(const keyspace_host& host, kv::keyspace_id id) 
 }
 
 readiness::options as_ready_as(const readiness& first) {
-  return {.self = {}, .data = {}, .recovered = first.recovered(), .joined = first.joined(), .root = &first};
+  return {.self = first.self(), .data = {}, .recovered = first.recovered(), .joined = first.joined(), .root = &first};
 }
 
 } // namespace

@@ -65,6 +65,7 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done, form
     }
     if (std::exchange(found->second.busy, true))
       return done(refused(wire::request_errc::overloaded, "one piece of a snapshot is read at a time"));
+    found->second.for_archive = r.for_archive;
     waiting_.emplace(ticket, std::move(done));
     context_.tasks.spawn(f == format::own ? read(ticket, r.handle, r.offset) : convert(ticket, r.handle));
     return;
@@ -153,7 +154,8 @@ void snapshot_copies::end_piece(std::uint64_t handle, bool good, bool last) {
   c.busy = false;
   c.asked = context_.loop.now();
   c.ended |= last;
-  if (last) context_.stages.metrics().snapshots_sent.copied_unix_ms = context_.loop.timers().the_clock().calendar_ms();
+  if (last && !c.for_archive)
+    context_.stages.metrics().snapshots_sent.copied_unix_ms = context_.loop.timers().the_clock().calendar_ms();
   if (!good || (last && c.converted)) copies_.erase(found);
 }
 

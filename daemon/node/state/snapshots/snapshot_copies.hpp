@@ -64,6 +64,7 @@ class snapshot_copies {
     log_index index;
     coro::time_point asked; ///< for a piece
     bool busy = false;
+    bool for_archive = false;
     bool ended = false; ///< its end was read, so another copy may replace it
   };
   struct opened_copy;

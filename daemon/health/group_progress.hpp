@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::health {
 
 /// Whether two members have no connection to each other, although both answer.
 [[nodiscard]] bool are_partitioned(const client::status_row& a, const client::status_row& b);
@@ -37,4 +37,4 @@ class group_progress {
   log_index earlier_commit_; ///< the highest of all members, because one that has just started knows little
 };
 
-} // namespace quorumd::cli
+} // namespace quorumd::health

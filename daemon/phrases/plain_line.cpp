@@ -1,11 +1,11 @@
-#include "daemon/telemetry/plain_line.hpp"
+#include "daemon/phrases/plain_line.hpp"
 
 #include "config/utf8.hpp"
 #include "consensus/types/hex.hpp"
 
 #include <cstdint>
 
-namespace quorumd::telemetry {
+namespace quorumd::phrases {
 namespace {
 
 /// `character` is one valid character of UTF-8, whose bytes sort like the code points.
@@ -38,4 +38,4 @@ std::string plain_line(std::string_view text, std::size_t bytes_max) {
   return out;
 }
 
-} // namespace quorumd::telemetry
+} // namespace quorumd::phrases

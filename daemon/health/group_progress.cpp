@@ -1,10 +1,10 @@
-#include "daemon/cli/framework/group_progress.hpp"
+#include "daemon/health/group_progress.hpp"
 
 #include "daemon/protocol/verification.hpp"
 
 #include <algorithm>
 
-namespace quorumd::cli {
+namespace quorumd::health {
 
 bool are_partitioned(const client::status_row& a, const client::status_row& b) {
   return std::ranges::count(a.unreached, b.id) != 0 && std::ranges::count(b.unreached, a.id) != 0;
@@ -55,4 +55,4 @@ bool group_progress::stalls() const {
   return std::ranges::count_if(rows_, helps) <= std::ranges::count(rows_, false, &client::status_row::learner) / 2;
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::health

@@ -1,0 +1,16 @@
+#pragma once
+
+#include "daemon/health/catalog.hpp"
+#include "daemon/protocol/cluster_status.hpp"
+
+#include <string>
+#include <vector>
+
+namespace quorumd::health {
+
+/// The conditions that one member's row shows without the others' rows, including those that its features report.
+[[nodiscard]] std::vector<condition> conditions_of_member(const client::status_row& r);
+/// Why the member fails a readiness probe even if it can serve a read; empty if it does not.
+[[nodiscard]] std::string why_unready(const client::status_row& own);
+
+} // namespace quorumd::health

@@ -1,0 +1,74 @@
+#include "daemon/health/rows.hpp"
+
+#include "config/values.hpp"
+#include "daemon/kv/quota.hpp"
+#include "daemon/phrases/phrases.hpp"
+#include "daemon/protocol/verification.hpp"
+
+#include <algorithm>
+
+namespace quorumd::health {
+
+const client::hotstuff_report* hotstuff_in(status_rows rows) {
+  const auto found = std::ranges::find_if(rows, [](const client::status_row& r) { return r.hotstuff.has_value(); });
+  return found == rows.end() ? nullptr : &*found->hotstuff;
+}
+
+bool in_keyspace(status_rows rows) {
+  return std::ranges::any_of(rows, &client::status_row::of_keyspace);
+}
+
+const char* quota_command(const client::status_row& r) {
+  return r.of_keyspace ? "quorumd keyspace update NAME --quota SIZE" : "quorumd settings storage.quota_bytes=SIZE";
+}
+
+std::uint64_t quota_of(const client::status_row& r) {
+  return r.settings ? r.settings->quota_bytes : 0;
+}
+
+bool is_nearly_full(const client::status_row& r, status_rows rows) {
+  const std::uint64_t quota = quota_of(r);
+  const client::hotstuff_report* const h = hotstuff_in(rows);
+  // Such a store gives up its history before it refuses a put.
+  const bool yields = r.history_yields || (h != nullptr && h->counts_usage);
+  const std::uint64_t reclaimable = yields ? std::min(r.history_bytes, r.store_bytes) : 0;
+  return r.error.empty() && quota != 0 && r.store_bytes - reclaimable >= kv::nearly_used_from(quota);
+}
+
+bool has_reached_quota(const client::status_row& r) {
+  const kv::quota_use use{
+      .quota_bytes = quota_of(r), .stored_bytes = r.store_bytes, .history_bytes = r.history_bytes, .keys = r.keys};
+  return (r.history_yields ? use.without_history() : use).is_full();
+}
+
+std::optional<std::string> no_space(const client::status_row& r) {
+  if (!r.error.empty()) return std::nullopt;
+  if (!r.memory_alarm.empty()) return phrases::escaped_text(r.memory_alarm) + ": until then, puts are refused";
+  if (has_reached_quota(r))
+    return "the store has " + std::to_string(r.store_bytes) + " bytes, and " +
+           (r.of_keyspace ? "the keyspace's quota" : "storage.quota_bytes") + " is " +
+           config::format_size(r.settings->quota_bytes) +
+           ". Delete keys or raise the quota: until then, puts are refused";
+  if (r.accepting) return std::nullopt;
+  return std::string("the disk lacks the space for the next snapshot and storage.reserve_bytes. ") +
+         (r.role == raft::role::leader ? "Puts are refused until there is more"
+                                       : "The member would refuse puts as the leader");
+}
+
+bool serves_all_groups(const client::status_row& r, status_rows rows) {
+  return r.further.size() + 1 == client::groups_in(rows) &&
+         std::ranges::all_of(r.further, [](const client::group_report& g) { return g.ready && g.corrupt.empty(); });
+}
+
+std::string corruption_of(const client::status_row& r) {
+  if (!r.corrupt.empty()) return r.corrupt;
+  for (std::size_t i = 0; i != r.further.size(); ++i)
+    if (!r.further[i].corrupt.empty()) return "in group " + std::to_string(i + 2) + ", " + r.further[i].corrupt;
+  return {};
+}
+
+std::string patience_text(const client::timing_report& t) {
+  return "election timeout " + client::timeout_text(t.patience) + ": " + client::reason_text(t);
+}
+
+} // namespace quorumd::health
