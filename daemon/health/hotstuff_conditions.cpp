@@ -26,7 +26,7 @@ const voter_words& words_for(client::voter_state s) {
   static constexpr std::array<voter_words, static_cast<std::size_t>(client::voter_state::not_voting) + 1> all{{
       {"sound", code::not_voting, "", "", ""},
       {"timed_out", code::not_voting, "has timed out in this view",
-       "It votes again in the next view, which begins if a quorum needs it.", ""},
+       "It votes again in the next view, which begins if a quorum needs it.", "Do nothing."},
       {"full_disk", code::disk_full, "has no space", "Its disk is full.", "Free disk space."},
       {"slow_disk", code::slow_disk, "has a disk that does not keep up", "Its votes wait for seconds.",
        "Repair or relieve that disk before another member stops."},
@@ -63,7 +63,8 @@ condition absent_seat(const client::seat_row& s, status_rows rows) {
             .how = severity::threatens,
             .member = s.name,
             .title = escaped_text(s.name) + " is unreachable",
-            .text = "It is " + escaped_text(row->error) + "."};
+            .text = "It is " + escaped_text(row->error) + ".",
+            .advice = "Ask its organisation to compare the charter and the version."};
   return {.code = name_of(code::member_unreachable),
           .how = severity::threatens,
           .member = s.name,
@@ -101,7 +102,8 @@ void add_row_conditions(std::vector<condition>& all, const client::status_row& r
                    .how = r.hotstuff ? severity::stops : severity::threatens,
                    .member = r.name,
                    .title = name + " has no memory left",
-                   .text = source + "It refuses puts: " + escaped_text(r.memory_alarm) + "."});
+                   .text = source + "It refuses puts: " + escaped_text(r.memory_alarm) + ".",
+                   .advice = "Delete keys, or raise its memory limit."});
   else if (const auto why = no_space(r); why && (r.hotstuff || !r.accepting))
     all.push_back({.code = name_of(r.accepting ? code::quota_reached : code::disk_full),
                    .how = r.hotstuff ? severity::stops : severity::threatens,
@@ -160,7 +162,8 @@ std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, sta
                    .title = is_outside                                   ? "This member serves no clients"
                             : h.waits.starts_with(client::time_is_ahead) ? "Leases do not expire"
                                                                          : "A change waits",
-                   .text = "Reason: " + escaped_text(h.waits) + "."});
+                   .text = "Reason: " + escaped_text(h.waits) + ".",
+                   .advice = "If this lasts, see docs/operating/hotstuff-recovery.md."});
   if (3 * reached <= 2 * h.total())
     all.push_back({.code = name_of(code::no_quorum),
                    .how = stops,
@@ -180,7 +183,8 @@ std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, sta
                      .how = note,
                      .member = s.name,
                      .title = escaped_text(s.name) + " has sent invalid messages",
-                     .text = "This member has closed its stream " + counted(s.refused, "time") + "."});
+                     .text = "This member has closed its stream " + counted(s.refused, "time") + ".",
+                     .advice = "Show its organisation the reasons in this member's log."});
   }
   for (const client::status_row& r : rows)
     if (r.error.empty()) add_row_conditions(all, r);

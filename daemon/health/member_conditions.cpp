@@ -68,7 +68,8 @@ void add_space(std::vector<condition>& all, const client::status_row& r) {
                           .how = leads ? severity::stops : severity::threatens,
                           .title = "The memory is full",
                           .text = (leads ? "Puts are refused: " : "The leader does not refuse puts, although ") +
-                                  escaped_text(r.memory_alarm) + "."});
+                                  escaped_text(r.memory_alarm) + ".",
+                          .advice = "A higher quota does not help."});
   const bool quota = has_reached_quota(r);
   // The leader's row may lack a keyspace's figures, but its store is as full.
   const bool stops = leads || (quota && r.of_keyspace);
@@ -77,6 +78,8 @@ void add_space(std::vector<condition>& all, const client::status_row& r) {
                  .member = r.name,
                  .title = escaped_text(r.name) + " has no space",
                  .text = static_cast<char>(std::toupper(why->front())) + why->substr(1) + ".",
+                 .advice = quota ? "'quorumd du' shows what takes the space."
+                                 : "Free space on its volume, but never in the data directory.",
                  .commands = {quota ? quota_command(r) : "df -h /var/lib/quorumd"}});
 }
 

@@ -124,6 +124,7 @@ condition refused_member(const client::status_row& r) {
           .member = r.name,
           .title = escaped_text(r.name) + " runs, but is refused",
           .text = "It is " + r.error + ".",
+          .advice = "Its row and its log say why. Keep its data directory.",
           .commands = {"journalctl -u quorumd -n 50"}};
 }
 

@@ -89,8 +89,10 @@ std::optional<condition> inherited_closure(status_rows rows) {
     text += listed(names) + ", because ";
     append_escaped(text, why);
   }
-  return condition{
-      .code = name_of(code::default_closed_by_others), .title = "The keyspace 'default' is closed", .text = text + "."};
+  return condition{.code = name_of(code::default_closed_by_others),
+                   .title = "The keyspace 'default' is closed",
+                   .text = text + ".",
+                   .advice = "Give all members the same keyspaces.default_closed."};
 }
 
 std::optional<condition> open_default(status_rows rows) {

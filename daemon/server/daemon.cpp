@@ -122,11 +122,11 @@ class server final : private node::process_reports {
     bool is_late = false; // a quick join opens its ports only once
     auto recovering = std::async(std::launch::async, [this, s = settings_] { return open_node(s); });
     while (recovering.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
-      if (clock_.now() - began >= std::chrono::seconds(1) && !std::exchange(is_late, true) && may_wait_to_join())
-        waiting_.open(settings_, network_, security_);
-      // An operator starts the first members one after the other.
-      if (waiting_.awaits_founders() && !std::exchange(announced_, true))
-        manager_.ready("waiting for the other members");
+      const bool awaits_founders = waiting_.awaits_founders();
+      const bool is_due = awaits_founders || clock_.now() - began >= std::chrono::seconds(1);
+      if (is_due && !std::exchange(is_late, true) && may_wait_to_join()) waiting_.open(settings_, network_, security_);
+      // An operator starts the first members one after the other. systemd's watchdog runs from here on.
+      if (awaits_founders && !std::exchange(announced_, true)) manager_.ready("waiting for the other members");
       const int signal = wait_for_signal(std::chrono::milliseconds(20));
       if (signal == 0) continue;
       tell_stopping(signal);
@@ -442,7 +442,10 @@ class server final : private node::process_reports {
     if (signal != 0 && signal != SIGHUP) return signal;
     if (signal == SIGHUP) reload_all();
     reloader_.look();
-    if (announced_ && !tasks_) manager_.alive(); // systemd's watchdog runs from the announcement on
+    if (announced_ && !tasks_ && clock_.now() - alive_at_ >= std::chrono::seconds(1)) { // see recover()
+      alive_at_ = clock_.now();
+      manager_.alive();
+    }
     return 0;
   }
 
@@ -498,6 +501,7 @@ class server final : private node::process_reports {
   process_lifecycle& lifecycle_;
   int stopped_by_ = 0;
   bool announced_ = false;     ///< systemd has heard that the node is ready
+  coro::time_point alive_at_;  ///< when the main thread last fed the watchdog, before the loops run
   const stop_signals signals_; // created before any thread
   telemetry::service_manager manager_;
   coro::steady_clock clock_;

@@ -1,7 +1,159 @@
 # Alerts for Prometheus on a cluster of quorumd, whose members are scraped as the job "quorumd" (README.md beside this).
 groups:
+  # Each member assesses the whole cluster, so these rules merge the members' series.
+  - name: quorumd-conditions
+    rules:
+      # One member that is cut off knows no leader either, so this rule names the member.
+      - alert: QuorumdNoLeader
+        expr: max by (job, cluster, instance) (quorumd_condition{job="quorumd", code=~"no_leader|no_quorum"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} knows of no leader"
+          description: &advice "'quorumd status' says what to do. docs/operating/troubleshooting.md explains the condition."
+
+      - alert: QuorumdMemberDisconnected
+        expr: >-
+          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"member_unreachable|member_refused"})
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.subject }} takes no part in the cluster"
+          description: *advice
+
+      - alert: QuorumdSplit
+        expr: max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code="split"})
+        labels:
+          severity: critical
+        annotations:
+          summary: "the members form two clusters with different data"
+          description: *advice
+
+      - alert: QuorumdCorrupt
+        expr: max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"corrupt|diverged"})
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.subject }} holds other data than the other members"
+          description: *advice
+
+      - alert: QuorumdNoSpace
+        expr: >-
+          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"disk_full|quota_reached|memory_full"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "puts are refused for lack of space: {{ $labels.code }}"
+          description: *advice
+
+      - alert: QuorumdStoreNearlyFull
+        expr: >-
+          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"quota_nearly_used|memory_nearly_used"})
+        for: 1m
+        labels:
+          severity: info
+        annotations:
+          summary: "four fifths of the space are used: {{ $labels.code }}"
+          description: *advice
+
+      - alert: QuorumdKeyspaceFull
+        expr: max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code="keyspace_full"})
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "a keyspace refuses puts at its quota"
+          description: *advice
+
+      - alert: QuorumdGroupUnready
+        expr: max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code="group_lagging"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.subject }} does not serve all groups"
+          description: *advice
+
+      - alert: QuorumdClockSkew
+        expr: max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code="clock_skew"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "a clock differs from the members' median"
+          description: *advice
+
+      - alert: QuorumdCertificateExpires
+        expr: >-
+          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"certificate_expires|certificate_expired"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "a member's certificate expires within 30 days"
+          description: *advice
+
+      - alert: QuorumdFaultyMember
+        expr: >-
+          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"not_voting|double_vote"})
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "a quorum cannot count on the votes of {{ $labels.subject }}"
+          description: *advice
+
+      - alert: QuorumdWritesStalled
+        expr: max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code="writes_stalled"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "writes do not commit"
+          description: *advice
+
+      # These two cover all other conditions, also those of later versions.
+      - alert: QuorumdUnavailable
+        expr: >-
+          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", severity="stops",
+            code!~"no_leader|no_quorum|member_unreachable|member_refused|split|corrupt|diverged|group_lagging",
+            code!~"disk_full|quota_reached|memory_full|certificate_expired|not_voting|double_vote|writes_stalled"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the cluster is unavailable: {{ $labels.code }} {{ $labels.subject }}"
+          description: *advice
+
+      - alert: QuorumdDegraded
+        expr: >-
+          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", severity="threatens",
+            code!~"no_leader|no_quorum|member_unreachable|member_refused|split|corrupt|diverged|group_lagging",
+            code!~"disk_full|quota_reached|memory_full|certificate_expired|not_voting|double_vote|writes_stalled"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the cluster is degraded: {{ $labels.code }} {{ $labels.subject }}"
+          description: *advice
+
+  # A member cannot report these: that it is gone, or a threshold that depends on your machines and habits.
   - name: quorumd
     rules:
+      - alert: QuorumdAbsent
+        expr: >-
+          absent(up{job="quorumd"}) unless on () max_over_time(up{job="quorumd"}[1d])
+          or (count by (job, cluster) (max_over_time(up{job="quorumd"}[1d])) unless count by (job, cluster) (up{job="quorumd"}))
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Prometheus knows no member of the cluster"
+          description: "No other alert can fire. Check the pods and the service discovery. A deleted cluster fires for a day."
+
       - alert: QuorumdMemberLost
         expr: up{job="quorumd"} == 0
         for: 1m
@@ -13,25 +165,6 @@ groups:
             Prometheus cannot read the metrics of {{ $labels.instance }}. As long as a majority is well nothing is lost;
             'quorumd status' on another member says what it knows.
 
-      - alert: QuorumdMemberDisconnected
-        expr: max by (job, cluster, of) (quorumd_peer_connected{job="quorumd"}) == 0
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          summary: "no member has a connection to {{ $labels.of }}"
-          description: >-
-            {{ $labels.of }} takes no part: it is down, is refused, or cannot be reached at its peer address.
-            'quorumd status' says why, and what to do.
-
-      - alert: QuorumdSplit
-        expr: quorumd_cluster_split{job="quorumd"} == 1
-        labels:
-          severity: critical
-        annotations:
-          summary: "{{ $labels.instance }} has met a second cluster with other data"
-          description: "Stop the clients, and keep every data directory. See docs/operating/troubleshooting.md."
-
       - alert: QuorumdMajorityLost
         expr: >-
           sum by (job, cluster) (up{job="quorumd"}) <= count by (job, cluster) (up{job="quorumd"}) / 2
@@ -41,44 +174,6 @@ groups:
         annotations:
           summary: "no majority of the members answers"
           description: "{{ $value }} of the members answer, which are too few to write anything."
-
-      - alert: QuorumdNoLeader
-        expr: quorumd_raft_has_leader{job="quorumd"} == 0
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: "{{ $labels.instance }} knows of no leader"
-          description: >-
-            It serves no writes and no linearizable reads. If all members say so there is no majority, or they do not
-            reach each other.
-
-      - alert: QuorumdClockSkew
-        expr: quorumd_clock_skew_seconds{job="quorumd"} >= 1
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "the clock of {{ $labels.instance }} differs from the members' median"
-          description: "'quorumd status' names each clock's skew. Check the time synchronization (NTP)."
-
-      - alert: QuorumdFaultyMember
-        expr: quorumd_hotstuff_faulty{job="quorumd"} == 1
-        for: 2m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} cannot count on the votes of {{ $labels.of }}"
-          description: "'quorumd status' says why. Stop no other member until it is repaired."
-
-      - alert: QuorumdWritesStalled
-        expr: quorumd_hotstuff_stalled_seconds{job="quorumd"} > 0
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: "the writes of {{ $labels.instance }} do not commit"
-          description: "'quorumd status' names the faulty members."
 
       - alert: QuorumdLeaderChanges
         expr: >-
@@ -104,17 +199,6 @@ groups:
           summary: "{{ $labels.instance }}: the p99 of the log's syncs is {{ $value | humanizeDuration }}"
           description: "Its disk is slow or shared with others. Every write waits for the syncs of a majority."
 
-      - alert: QuorumdStoreNearlyFull
-        expr: quorumd_store_nearly_full{job="quorumd"} == 1
-        for: 1m
-        labels:
-          severity: info
-        annotations:
-          summary: "{{ $labels.instance }}: the store uses four fifths of its quota"
-          description: >-
-            Its log says the same. Puts are refused once storage.quota_bytes is used up: see what grows, delete keys, or
-            raise it with 'quorumd settings storage.quota_bytes=…', or with a HotStuff charter.
-
       - alert: QuorumdQuotaNearlyUsed
         # A store gives up its history before it refuses a put, except under HotStuff below level 9.
         expr: >-
@@ -128,41 +212,6 @@ groups:
           description: >-
             When it is reached puts are refused. Delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'
             or a HotStuff charter, if the machines have the memory.
-
-      - alert: QuorumdNoSpace
-        expr: quorumd_store_full{job="quorumd"} == 1
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: "{{ $labels.instance }} takes no puts for want of space"
-          description: "'quorumd alarm list' says whether it is the volume, the memory or storage.quota_bytes."
-
-      - alert: QuorumdKeyspaceFull
-        expr: max by (job, cluster) (quorumd_keyspaces_full{job="quorumd"}) > 0
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $value }} of the keyspaces refuse puts at their quota"
-          description: "'quorumd keyspace list' shows them. Delete keys, or run 'quorumd keyspace update NAME --quota SIZE'."
-
-      - alert: QuorumdGroupUnready
-        expr: quorumd_keyspaces_groups_unready{job="quorumd"} > 0
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} does not serve the keyspaces of {{ $value }} of the groups"
-          description: "'quorumd health' on that member names a group and the reason."
-
-      - alert: QuorumdCorrupt
-        expr: quorumd_store_corrupt{job="quorumd"} == 1
-        labels:
-          severity: critical
-        annotations:
-          summary: "{{ $labels.instance }} holds other data than the other members, and serves nothing"
-          description: "'quorumd alarm list' says between which revisions it parted from them. See docs/operating/troubleshooting.md."
 
       - alert: QuorumdSlowWrites
         expr: >-
@@ -261,14 +310,3 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the certificate of the site {{ $labels.of }} expires within 30 days"
           description: "Run 'quorumd cert renew' with the sites' CA, and copy the result to each member of the site."
-
-      - alert: QuorumdCertificateExpires
-        expr: quorumd_tls_certificate_days_left{job="quorumd"} <= 30
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: "the certificate of {{ $labels.instance }} expires in {{ $value }} days"
-          description: >-
-            Once it has expired, neither clients nor other members connect to this node. Replace the files tls.cert and
-            tls.key on it: the node reads them within seconds, without a restart.

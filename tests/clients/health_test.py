@@ -4,10 +4,8 @@ import json
 import os
 import pathlib
 import re
-import shutil
 import signal
 import struct
-import subprocess
 import time
 import unittest
 import urllib.error
@@ -17,7 +15,6 @@ from collections.abc import Callable
 from cluster import QUORUMD, Cluster, eventually, freeze, run
 from hotstuff_rig import Consortium, Member, edited, new_address
 from hotstuff_test import Case
-from sites_rig import spawn
 
 
 def await_healthy(c: Consortium) -> None:
@@ -42,24 +39,11 @@ class CutConsortium(Consortium):
 
 
 class Health(Case):
-    def hang_disk(self, m: Member) -> subprocess.Popen[bytes]:
-        """Until the returned process ends."""
-        if not shutil.which("strace"):
-            self.skipTest("it needs strace")
-        calls = "pwrite64,pwritev,pwritev2,fsync,fdatasync"
-        tracer = spawn(["strace", "-f", "-o", os.devnull, "-e", f"trace={calls}", "-e", f"inject={calls}:delay_enter=300s",
-                        "-p", str(m.process.pid)], stderr=subprocess.PIPE)
-        self.addCleanup(tracer.communicate)
-        self.addCleanup(tracer.kill)
-        if b"attached" not in tracer.stderr.readline():
-            self.skipTest("this user cannot trace a process")
-        return tracer
-
     def test_hung_disks_show_in_an_idle_cluster(self) -> None:
         c = self.started()
         await_healthy(c)
         observer, first, second = c.others(c.leader())
-        tracers = [self.hang_disk(first)]
+        tracers = [self.hang_disk(first.process)]
         eventually(lambda: observer.metrics()[f'faulty{{of="{first.name}"}}'] == 1, 60)
         self.assertEqual(observer.metrics()["level"], observer.report()["level"])
         self.refused(observer.cli, "status --check", f"degraded: {first.name} has a disk .* survives no further")
@@ -67,7 +51,7 @@ class Health(Case):
         with self.assertRaises(urllib.error.HTTPError):
             urllib.request.urlopen(f"http://{first.endpoint}/readyz", timeout=10).close()
         urllib.request.urlopen(f"http://{first.endpoint}/livez", timeout=10).close()
-        tracers.append(self.hang_disk(second))
+        tracers.append(self.hang_disk(second.process))
         eventually(lambda: observer.metrics()["stalled_seconds"] > 0, 60)
         self.assertIn("unavailable: Writes do not commit", observer.cli("status").stderr)
         for tracer in tracers:

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -41,6 +42,19 @@ class Case(unittest.TestCase):
         troubles = len(result.failures + result.errors)
         self.has_failed = lambda: len(result.failures + result.errors) > troubles
         return super().run(result)
+
+    def hang_disk(self, process):
+        """Until the returned process ends."""
+        if not shutil.which("strace"):
+            self.skipTest("it needs strace")
+        calls = "pwrite64,pwritev,pwritev2,fsync,fdatasync"
+        tracer = spawn(["strace", "-f", "-o", os.devnull, "-e", f"trace={calls}", "-e", f"inject={calls}:delay_enter=300s",
+                        "-p", str(process.pid)], stderr=subprocess.PIPE)
+        self.addCleanup(tracer.communicate)
+        self.addCleanup(tracer.kill)
+        if b"attached" not in tracer.stderr.readline():
+            self.skipTest("this user cannot trace a process")
+        return tracer
 
     def background(self, words):
         process = spawn(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)

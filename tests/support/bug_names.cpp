@@ -33,6 +33,7 @@ constexpr std::array names{
     named_bug{bug::count_learners, "count-learners"},
     named_bug{bug::new_majority_alone, "new-majority-alone"},
     named_bug{bug::vote_before_joined, "vote-before-joined"},
+    named_bug{bug::vote_after_loss, "vote-after-loss"},
     named_bug{bug::read_before_commit, "read-before-commit"},
     named_bug{bug::lease_without_promise, "lease-without-promise"},
     named_bug{bug::forget_promise, "forget-promise"},
@@ -72,6 +73,7 @@ constexpr std::array names{
     named_bug{bug::accept_stale_batch, "accept-stale-batch"},
     named_bug{bug::free_last_vote, "free-last-vote"},
     named_bug{bug::torn_anywhere, "torn-anywhere"},
+    named_bug{bug::seal_only_at_stop, "seal-only-at-stop"},
     named_bug{bug::skip_checksum, "skip-checksum"},
     named_bug{bug::name_without_sync, "name-without-sync"},
     named_bug{bug::free_before_sync, "free-before-sync"},
@@ -114,9 +116,7 @@ constexpr std::array names{
     named_bug{bug::keep_lost_watches, "keep-lost-watches"},
     named_bug{bug::hand_over_again, "hand-over-again"},
     named_bug{bug::ready_at_once, "ready-at-once"},
-    named_bug{bug::vote_after_loss, "vote-after-loss"},
     named_bug{bug::ack_while_gathering, "ack-while-gathering"},
-    named_bug{bug::seal_only_at_stop, "seal-only-at-stop"},
     named_bug{bug::forget_rights, "forget-rights"},
     named_bug{bug::count_own_pause, "count-own-pause"},
     named_bug{bug::lower_at_once, "lower-at-once"},
@@ -179,8 +179,9 @@ constexpr std::array names{
     named_bug{bug::ignore_memory_limit, "ignore-memory-limit"},
 };
 
-// Contains all enumerators, in order.
 static_assert(names.size() == static_cast<std::size_t>(bug::ignore_memory_limit) + 1);
+static_assert(std::ranges::is_sorted(names, std::ranges::less_equal(), &named_bug::what),
+              "name_of() needs each once, in order");
 
 } // namespace
 

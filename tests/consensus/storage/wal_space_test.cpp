@@ -255,6 +255,11 @@ TEST_CASE("a start on a full volume leaves only its own room to a neighbour, so 
   o.segment_bytes = o.reserve_bytes = 64 * block_bytes;
   o.start_room_bytes = 4 * block_bytes;
   start_watched(disk, o, 1);
+  disk.set_hook([&](const memory_files::operation& op) { // like XFS, it creates a file only beside some free space
+    const bool creates = op.call == memory_files::call::open && op.path.ends_with(".log") && !disk.exists(op.path);
+    return creates && *disk.free_bytes("/data") < o.start_room_bytes / 2 ? memory_files::fault::no_space
+                                                                         : memory_files::fault::none;
+  });
   for (std::uint64_t term = 2; term < 12; ++term) {
     CAPTURE(term);
     disk.set_capacity(disk.used_bytes()); // the neighbour takes what is free

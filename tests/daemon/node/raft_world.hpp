@@ -19,6 +19,7 @@ struct bare_machine final : state_machine {
   pending_table& pending() override { return world.pending; }
   [[nodiscard]] const readiness& ready() const override { return world.ready; }
   void caught_up() override { world.ready.caught_up(); }
+  [[nodiscard]] health::board& conditions() const override { return board; }
   account_service& accounts() override { return world.accounts; }
   [[nodiscard]] bool has_due_settings() const override { return false; }
   void admit(write_request) override { FAIL_CHECK("an unexpected write"); }
@@ -32,6 +33,7 @@ struct bare_machine final : state_machine {
 
   state_world& world;
   std::vector<std::uint64_t> questions;
+  mutable health::board board;
 };
 
 /// Everything that a raft_ordering lends to its parts. This node is n1.
