@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import functools
+import json
 import pathlib
 import shutil
 import threading
@@ -137,6 +138,7 @@ class Round:
             self._guarded(Comparison(roots[self._stores.index(busiest)], self._etcd).run)
         faults.come_back()
         faults.await_service()
+        self._check_conditions()
         maintenance.compare_hashes(roots[0])
         for root in reversed(roots):
             if root.store.has_users:
@@ -202,6 +204,22 @@ class Round:
                 workload(client)
             except EpisodeOver:
                 self._situation.sleep(0.2)
+
+    def _check_conditions(self) -> None:
+        """With all members back and no load, only a lack of space may keep a member from saying "healthy"."""
+        lasting: list[str] = []
+
+        def have_ended(i: int) -> bool:
+            answer = self._members.admin(i, "status", "-w", "json")
+            rows = json.loads(answer.stdout) if answer.returncode == 0 else []
+            lasting[:] = sorted({c["code"] for row in rows for c in row.get("conditions", ()) if c["severity"] != "note"}
+                                - {"disk_full", "memory_full", "quota_reached"})
+            return not lasting
+
+        for i in self._members.running():
+            if not self._situation.wait_for(functools.partial(have_ended, i)):
+                return self._situation.report(f"the condition {lasting[0]} outlasts its cause", f"at n{i + 1}: {lasting}")
+        return None
 
     def _check_service(self, roots: Iterable[Client], ledgers: dict[Store, ledger.Ledger]) -> None:
         """Every keyspace accepts puts without an operator, and has all that it has acknowledged."""
