@@ -111,6 +111,7 @@ std::uint64_t snapshot_writer::written_bytes() const {
 result<snapshot_file> snapshot_writer::finish() {
   state& s = *state_;
   if (s.failed) return *s.failed;
+  s.footer.uses_tls = s.info.uses_tls;
   const std::vector<std::byte> footer = encode(s.footer);
   s.buffer.insert(s.buffer.end(), footer.begin(), footer.end());
   const result<void> flushed = s.flush();
@@ -161,13 +162,15 @@ snapshot_reader::~snapshot_reader() = default;
 namespace {
 
 /// The end of the snapshot in a file of that size. Nothing if there is no footer. A copy may have a trailer after the
-/// snapshot, see snapshot_trailer_unit.
-result<std::optional<std::uint64_t>> end_of_snapshot(file& f, std::uint64_t size) {
+/// snapshot, see snapshot_trailer_unit. The footer completes `info`.
+result<std::optional<std::uint64_t>> end_of_snapshot(file& f, std::uint64_t size, snapshot_info& info) {
   const auto ends_at = [&](std::uint64_t end) -> result<bool> {
     std::vector<std::byte> footer(snapshot_footer_bytes);
     const result<void> got = read_exactly(f, end - footer.size(), footer);
     if (!got) return got.error();
-    return parse_snapshot_footer(footer).has_value();
+    const std::optional<snapshot_footer> parsed = parse_snapshot_footer(footer);
+    info.uses_tls = parsed && parsed->uses_tls;
+    return parsed.has_value();
   };
   result<bool> plain = ends_at(size);
   if (!plain) return plain.error();
@@ -219,7 +222,7 @@ result<std::unique_ptr<snapshot_reader>> snapshot_reader::open(result<std::uniqu
                                                : ": use the version that wrote it"));
   if (parsed.state != parsed_snapshot_header::state::good) return damaged(path, 0, "the header is damaged");
   if (*size < header.size() + snapshot_footer_bytes) return damaged(path, *size, "the snapshot is incomplete");
-  const result<std::optional<std::uint64_t>> end = end_of_snapshot(**f, *size);
+  const result<std::optional<std::uint64_t>> end = end_of_snapshot(**f, *size, parsed.info);
   if (!end) return end.error();
   if (!*end) return damaged(path, *size - snapshot_footer_bytes, "the footer is damaged or missing");
   auto s = std::unique_ptr<state>(

@@ -35,6 +35,7 @@ struct snapshot_info {
   group_id group;
   snapshot_mark mark;
   std::uint64_t created_unix_ms = 0;
+  bool uses_tls = false; ///< its writer did. The footer has this, because the header has no spare bytes
 
   friend bool operator==(const snapshot_info&, const snapshot_info&) = default;
 };

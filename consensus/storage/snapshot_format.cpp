@@ -12,6 +12,7 @@ namespace {
 constexpr std::uint64_t snapshot_magic = 0x53646d75726f7571; // "quorumdS"
 constexpr std::uint32_t footer_magic = 0x444e4553;           // "SEND"
 constexpr std::size_t header_crc_at = 68;
+constexpr std::uint64_t uses_tls_flag = 1;
 
 template <class T>
 T get(std::span<const std::byte> b, std::size_t at) {
@@ -108,6 +109,7 @@ std::vector<std::byte> encode(const snapshot_footer& f) {
   store_le<std::uint64_t>(p + 16, f.bytes);
   store_le<std::uint32_t>(p + 24, f.crc);
   store_le<std::uint32_t>(p + 28, footer_magic);
+  store_le<std::uint64_t>(p + 32, f.uses_tls ? uses_tls_flag : 0);
   store_le<std::uint32_t>(p + 4, crc32c(std::span(b).subspan(8)));
   return b;
 }
@@ -116,7 +118,8 @@ std::optional<snapshot_footer> parse_snapshot_footer(std::span<const std::byte> 
   if (b.size() != snapshot_footer_bytes || get<std::uint32_t>(b, 0) != 0 || get<std::uint32_t>(b, 28) != footer_magic ||
       get<std::uint32_t>(b, 4) != crc32c(b.subspan(8)))
     return std::nullopt;
-  return snapshot_footer{get<std::uint64_t>(b, 8), get<std::uint64_t>(b, 16), get<std::uint32_t>(b, 24)};
+  return snapshot_footer{get<std::uint64_t>(b, 8), get<std::uint64_t>(b, 16), get<std::uint32_t>(b, 24),
+                         (get<std::uint64_t>(b, 32) & uses_tls_flag) != 0};
 }
 
 std::string snapshot_name(group_id group, log_index index, quorumd::term term, std::string_view kind) {

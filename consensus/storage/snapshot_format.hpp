@@ -44,6 +44,7 @@ struct snapshot_footer {
   std::uint64_t blocks = 0;
   std::uint64_t bytes = 0; ///< all blocks, without their headers
   std::uint32_t crc = 0;   ///< checksum of all blocks, in order
+  bool uses_tls = false;   ///< see snapshot_info
 };
 [[nodiscard]] std::vector<std::byte> encode(const snapshot_footer& f);
 /// Appends the block with its head, and counts it in the footer.

@@ -25,7 +25,7 @@ result<std::uint64_t> write_group(group_state& g, const byte_sink& to) {
   constexpr std::size_t block_bytes = std::size_t{256} * 1024;
   constexpr std::size_t buffer_bytes = std::size_t{16} * 1024 * 1024;
   std::vector<std::byte> out = storage::encode_snapshot_header(g.info);
-  storage::snapshot_footer footer{};
+  storage::snapshot_footer footer{.uses_tls = g.info.uses_tls};
   node::group_blocks blocks(g.state);
   wire::byte_buffer block;
   std::uint64_t bytes = 0;

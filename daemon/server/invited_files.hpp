@@ -17,6 +17,10 @@ struct tls_terms {
   config::tls_use client_certs = config::tls_use::off;
 };
 
+[[nodiscard]] inline bool uses_tls(const config::tls_settings& s) {
+  return s.members != config::tls_use::off || s.clients != config::tls_use::off;
+}
+
 /// The files `tls-*` in the data directory of an invited member whose configuration has no certificate. They stand in
 /// for the section `tls` at every start. docs/disk-format.md describes them.
 class invited_files {

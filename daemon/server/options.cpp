@@ -8,6 +8,7 @@
 #include "consensus/types/entry.hpp"
 #include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/web_rules.hpp"
+#include "daemon/server/invited_files.hpp"
 #include "daemon/server/listeners.hpp"
 
 #include <algorithm>
@@ -136,6 +137,7 @@ node::node_options node_options_of(const config::settings& s) {
   o.group.snapshots.trailing_bytes = s.storage.trailing_bytes;
   o.group.snapshots.rate = s.storage.snapshot_rate;
   o.group.snapshots.stagger = o.self.id.value();
+  o.group.snapshots.uses_tls = uses_tls(s.tls);
   o.group.consistency.every = s.storage.consistency_check;
   o.group.transfers.pack = s.raft.snapshot_compression == config::compression::zstd;
   return o;

@@ -2,13 +2,14 @@
 
 import os
 import pathlib
+import shutil
 import socket
 import ssl
 import subprocess
 import time
 import unittest
 
-from cluster import QUORUMD, GuardedCluster, SecureCluster, eventually, run
+from cluster import QUORUMD, GuardedCluster, SecureCluster, eventually, free_port, run
 
 
 class Invitations(unittest.TestCase):
@@ -80,12 +81,47 @@ class Invitations(unittest.TestCase):
         restart(self.serve(token))
         restart(self.serve(None))
 
-        c.admin("snapshot", "save", c.file("backup"))
-        restored = run([QUORUMD, "snapshot", "restore", c.file("backup"), "--data-dir", c.file("restored")])
-        self.assertIn("will serve clients without TLS", restored.stderr)
         c.kill(-1)
         recovered = run([QUORUMD, "recover", "--data-dir", c.file("new"), "--force-new-cluster"])
         self.assertIn("it keeps the certificate of its invitation", recovered.stderr)
+
+    def test_a_restored_member_serves_the_network_only_with_tls(self):
+        c = self.guarded()
+        self.start(self.serve(self.invite()))
+        c.admin("member", "add", f"n2={c.peer(1)}")
+        c.cli(1, "put", "app/a", "1")
+        os.environ["XDG_STATE_HOME"] = c.folder  # for the archive
+        run([QUORUMD, "--socket", c.file("new/admin.sock"), "snapshot", "save", c.file("backup")])
+        self.start([QUORUMD, "--socket", c.file("n1.sock"), "archive", "run", "--to", c.file("archive"), "--interval", "100ms"])
+        eventually(lambda: run([QUORUMD, "archive", "restore", c.file("archived"), "--from", c.file("archive")]))
+        for i in range(3):
+            c.kill(i)
+        port = free_port("0.0.0.0")
+
+        def restore(file, folder, *options):
+            return run([QUORUMD, "snapshot", "restore", c.file(file), "--data-dir", c.file(folder), "--name", "n2", *options]).stderr
+
+        def serve(folder, host):
+            return [QUORUMD, "serve", "--data-dir", c.file(folder), "--name", "n2", f"--set=listen.peer={c.peer(1)}",
+                    f"--set=listen.client={host}:{port}", f"--set=advertise.client={c.ip}:{port}"]
+
+        def check_serves(folder, host, *options):
+            self.start(serve(folder, host))
+            eventually(lambda: run([QUORUMD, "--endpoint", f"{c.ip}:{port}", *options, "get", "app/a"]).stdout == "1\n")
+            c.kill(-1)
+
+        for file in ("backup", "archived"):
+            said = restore(file, "of-" + file)
+            refused = run(serve("of-" + file, "0.0.0.0"), check=False, timeout=10)
+            self.assertEqual(refused.returncode, 78, refused.stderr)
+            self.assertIn("would serve the network without TLS", refused.stderr)
+            self.assertIn("starts only on loopback", said)
+        check_serves("of-backup", c.ip, "--user", "app:secret")
+        for file in pathlib.Path(c.file("new")).glob("tls-*"):
+            shutil.copy(file, c.file("of-backup"))
+        check_serves("of-backup", "0.0.0.0", *c.options())
+        restore("backup", "plain", "--without-tls")
+        check_serves("plain", "0.0.0.0", "--user", "app:secret")
 
     def test_a_user_has_a_certificate_of_its_own_kind(self):
         c = self.guarded()

@@ -70,7 +70,8 @@ int run_restore(const invocation& in) {
   const node::restore_plan plan{.data_dir = std::move(options.data_dir),
                                 .self = std::move(options.self),
                                 .state = {.as_of = revision(in.count("revision")), .raise = in.count("bump-revision")},
-                                .compact = in.has("mark-compacted")};
+                                .compact = in.has("mark-compacted"),
+                                .may_lose_tls = !daemon::uses_tls(settings->tls) && !in.has("without-tls")};
   storage::posix_files files(storage::posix_files::owner::directory);
   const auto input = open_snapshot_input(files, in.argument(1), in);
   if (!input) return complain(input.error());
@@ -87,9 +88,11 @@ int run_restore(const invocation& in) {
            " s after the start, and deletes its keys");
   if (settings->cluster.members.size() > 1)
     remark("restore the same file with the same options on every member before you start them");
-  if (settings->tls.cert.empty() && !daemon::invited_files(plan.data_dir).exist())
-    remark("a backup has no certificates, so this member will serve clients without TLS. If it was invited, copy the "
-           "files tls-* from its old data directory before you start it");
+  if (plan.may_lose_tls && !daemon::invited_files(plan.data_dir).exist())
+    remark(std::string(restored->info.uses_tls
+                           ? "the backup's cluster used TLS, so without TLS this member starts only on loopback"
+                           : "a backup has no certificates, so this member will serve clients without TLS") +
+           ". If it was invited, copy the files tls-* from its old data directory before you start it");
   const std::string open =
       health::open_default_after_restore(daemon::routes_of(*settings), restored->keyspaces.count != 0);
   if (!open.empty()) remark(open);
@@ -101,13 +104,14 @@ struct own_option {
   std::string_view name;
   std::string_view action;
 };
-constexpr std::array<own_option, 13> own_options{{{"config", "restore"},
+constexpr std::array<own_option, 14> own_options{{{"config", "restore"},
                                                   {"data-dir", "restore"},
                                                   {"name", "restore"},
                                                   {"set", "restore"},
                                                   {"revision", "restore"},
                                                   {"bump-revision", "restore"},
                                                   {"mark-compacted", "restore"},
+                                                  {"without-tls", "restore"},
                                                   {"stale", "save"},
                                                   {"keyspace", "save"},
                                                   {"force", "save"},
@@ -136,6 +140,8 @@ std::vector<option_spec> snapshot_options() {
       {"bump-revision", "N", option_kind::count, "restore: add N to the revision"},
       {"mark-compacted", "", option_kind::flag,
        "restore: leave history out, so that watches from earlier revisions fail instead of missing changes"},
+      {"without-tls", "", option_kind::flag,
+       "restore: let the member serve without TLS, although the backup's did not"},
       {"stale", "", option_kind::flag, "save: take the asked node's own state, which may lag; needs no majority"},
       {"format", "quorumd|etcd", option_kind::choice, "save: with etcd, write a file that etcd can restore too"},
       {"force", "", option_kind::flag, "save: replace FILE if it exists"},
@@ -172,7 +178,8 @@ command_spec snapshot_command() {
               "--from FILE' loads it.\n"
               "\n"
               "'status' and 'restore' also take etcd's snapshots. A backup has no certificates, not even those\n"
-              "that an invited member keeps in its data directory as tls-*.\n"
+              "that an invited member keeps in its data directory as tls-*. If the backup's cluster used TLS, a\n"
+              "restored member without TLS starts only on loopback, unless 'restore' gets --without-tls.\n"
               "\n"
               "A restored cluster is a new one: it refuses members and data directories of the old cluster. Its\n"
               "revisions go back to the snapshot's. If clients remember revisions, for example to watch keys,\n"

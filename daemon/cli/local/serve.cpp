@@ -2,11 +2,14 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/daemon.hpp"
 #include "daemon/server/join_token.hpp"
 #include "daemon/server/options.hpp"
+#include "daemon/server/security.hpp"
 
 #include <cstdlib>
+#include <filesystem>
 #include <vector>
 
 namespace quorumd::cli {
@@ -44,6 +47,17 @@ int serve_invited(const invocation& in, const daemon::invited_files& files, cons
   return settings ? daemon::serve(*settings, read) : complain(settings.error());
 }
 
+/// Why a restored member must not start with these settings; empty if it may. A backup has no certificates.
+std::string objection_to_plain_start(const config::settings& s) {
+  const std::filesystem::path note = s.node.data_dir / node::tls_expected_file;
+  std::error_code ignored; // the node cannot open a directory that cannot be searched
+  if (daemon::uses_tls(s.tls) || !std::filesystem::exists(note, ignored) || daemon::exposures(s).empty()) return {};
+  return "this member was restored from a cluster with TLS, and would serve the network without TLS. If it was "
+         "invited, copy the files tls-* from its old data directory. Otherwise give its configuration a section tls. "
+         "To serve without TLS, remove " +
+         note.string();
+}
+
 int run_serve(const invocation& in) {
   const auto read = settings_of(in);
   if (read.has_error()) return complain(read.error());
@@ -57,7 +71,9 @@ int run_serve(const invocation& in) {
   const bool is_invited = settings->tls.cert.empty() ? files.exist() : files.are_complete();
   if (!is_invited && daemon::routes_lack_tls(*settings))
     return refuse_start("keyspaces.domains, and `https://` in keyspaces.ports, need tls.clients or a --token");
-  return is_invited ? serve_invited(in, files, settings->tls) : daemon::serve(*settings, *read);
+  if (is_invited) return serve_invited(in, files, settings->tls);
+  const std::string why = objection_to_plain_start(*settings);
+  return why.empty() ? daemon::serve(*settings, *read) : refuse_start(why);
 }
 
 std::vector<option_spec> serve_options() {

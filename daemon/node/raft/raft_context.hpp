@@ -50,6 +50,7 @@ struct snapshot_policy {
   /// A different number for each member, so that they take snapshots at different times: up to a quarter of the
   /// interval earlier. 0: never earlier.
   std::uint64_t stagger = 0;
+  bool uses_tls = false; ///< see storage::snapshot_info
   /// Until the next try after a failure.
   coro::duration retry_after = std::chrono::seconds(5);
   /// How long the log is kept for an archiver without progress. That also delays the erasure of a deleted keyspace.

@@ -275,7 +275,8 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   const storage::snapshot_info info{.cluster = context_.outside.snapshots.cluster,
                                     .group = context_.group(),
                                     .mark = mark_,
-                                    .created_unix_ms = context_.loop.timers().the_clock().calendar_ms()};
+                                    .created_unix_ms = context_.loop.timers().the_clock().calendar_ms(),
+                                    .uses_tls = policy_.uses_tls};
   auto create = [place = context_.outside.snapshots, info] {
     return storage::snapshot_writer::create(place.files, place.directory, info);
   };

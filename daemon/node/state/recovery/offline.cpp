@@ -434,6 +434,11 @@ result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::en
   const auto fill = [&]() -> result<void> {
     if (auto written = write(info, *state); !written) return written;
     if (auto written = each_further(files, path, how, progress, write_further); !written) return written;
+    if (plan.may_lose_tls && whole->info.uses_tls) {
+      const auto note =
+          files.open(storage::join(plan.data_dir, tls_expected_file), storage::file_system::mode::truncate);
+      if (!note) return note.error();
+    }
     return files.sync_directory(plan.data_dir);
   };
   const storage::identity mine{.cluster = info.cluster,

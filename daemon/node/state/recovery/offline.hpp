@@ -97,12 +97,16 @@ read_backup(storage::file_system& files, const std::string& path, const storage:
 /// Compacts the store at its current revision, as the entry with that index.
 void drop_history(kv::store& s, log_index index);
 
+/// An empty file in a restored data directory. The backup's cluster used TLS, and the member's configuration had none.
+inline constexpr const char* tls_expected_file = "tls-expected";
+
 /// The cluster that a restore creates.
 struct restore_plan {
   std::string data_dir;      ///< missing or empty
   wire::local_identity self; ///< with the members of the new cluster; its cluster number is not used
   kv::restoration state;
-  bool compact = false; ///< drop the history, and tell watchers of earlier revisions so
+  bool compact = false;      ///< drop the history, and tell watchers of earlier revisions so
+  bool may_lose_tls = false; ///< create tls_expected_file if the backup's writer used TLS
 };
 /// Creates a data directory from a snapshot. Each member of the new cluster does this with the same file and the same
 /// plan. The cluster's number is computed from both, so the members recognize each other, and refuse those of the old
