@@ -1,5 +1,6 @@
 #include "daemon/kv/copy_limits.hpp"
 
+#include "consensus/types/copy_prefix.hpp"
 #include "daemon/kv/store.hpp"
 
 #include <algorithm>
@@ -15,6 +16,15 @@ constexpr const char* member_quota_advice =
 
 std::uint64_t remainder_of(std::uint64_t all, std::uint64_t used) {
   return all - std::min(all, used);
+}
+
+/// Visits the puts in all lists.
+template <class F>
+void each_put(const auto& command_or_operation, const F& f) {
+  if (const auto* p = std::get_if<put>(&command_or_operation)) f(*p);
+  if (const auto* t = std::get_if<txn>(&command_or_operation))
+    for (const auto* list : {&t->success, &t->failure})
+      for (const operation& o : *list) each_put(o.what, f);
 }
 
 /// The changes that one branch of a transaction may make.
@@ -86,6 +96,36 @@ class planned_changes {
 };
 
 } // namespace
+
+std::vector<std::string_view> prefixes_of_site(const store& s, const caller& by) {
+  const accounts& a = s.accounts();
+  if (!a.enabled()) return {};
+  const auto who = a.recognise(by);
+  const accounts::user* const user = who ? a.user_of(*who) : nullptr;
+  if (user == nullptr || user->is_root()) return {};
+  std::vector<std::string_view> all;
+  for (auto name = user->roles.lower_bound(site_roles); name != user->roles.end() && name->starts_with(site_roles);
+       ++name)
+    if (const accounts::role* const role = a.find_role(*name))
+      for (const account_item::permission& p : role->permissions)
+        if (p.type != permission_type::read && can_be_copied(p.key) && p.range_end == prefix_end(p.key))
+          all.emplace_back(p.key);
+  return all;
+}
+
+std::uint64_t put_bytes_under(std::string_view prefix, const command& c) {
+  std::uint64_t bytes = 0;
+  each_put(c, [&](const put& p) {
+    if (p.key.starts_with(prefix)) bytes += p.key.size() + p.value.size() + record_overhead;
+  });
+  return bytes;
+}
+
+bool has_oversized_link_key(const command& c) {
+  bool has = false;
+  each_put(c, [&](const put& p) { has = has || (p.key.starts_with(link_keys) && p.value.size() > mark_bytes_max); });
+  return has;
+}
 
 copy_limits::copy_limits(const store& s, std::uint64_t free_bytes, std::uint64_t pending_bytes,
                          std::optional<writer_quota> writer)
@@ -160,6 +200,30 @@ std::string copy_limits::objection_to(const command& c) const {
   if (t == nullptr) return {};
   const std::string why = objection_to(t->success);
   return why.empty() ? objection_to(t->failure) : why;
+}
+
+bool copy_limits::has_capacity(std::string_view prefix, std::uint64_t bytes) const {
+  return size_of(prefix) + bytes <= of(prefix).value_or(UINT64_MAX);
+}
+
+std::string copy_limits::objection_to_site(std::string_view prefix, const command& c) const {
+  // Only a copy has a running size. A count for each request would let a site stall the leader.
+  if (store_.copies() == nullptr || !store_.copies()->all().contains(prefix)) {
+    const std::string end = prefix_end(prefix);
+    const auto found =
+        store_.range({.key = prefix, .range_end = end, .limit = 1, .keys_only = true, .skip_count = true});
+    if (!found || !found->kvs.empty())
+      return "the site's prefix has keys of its own, and no checkpoint. To replace them by a copy, run 'quorumd link "
+             "reset --force' in the copy's cluster";
+  }
+  const auto exceeds = [&](const std::vector<operation>& branch) {
+    const std::int64_t growth = planned_changes(branch).cost_under(prefix, store_, {}).growth;
+    return growth > 0 && !has_capacity(prefix, static_cast<std::uint64_t>(growth));
+  };
+  if (has_capacity(prefix, put_bytes_under(prefix, c))) return {};
+  const auto* const t = std::get_if<txn>(&c);
+  const bool is_beyond = t != nullptr ? exceeds(t->success) || exceeds(t->failure) : exceeds({{std::get<put>(c)}});
+  return is_beyond ? refusal(prefix, *of(prefix)) : std::string();
 }
 
 } // namespace quorumd::kv

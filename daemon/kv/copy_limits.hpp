@@ -18,6 +18,17 @@ class store;
   return std::string("quorumd-link/limit/").append(prefix);
 }
 
+/// The user NAME is a site if it has the role of this prefix and NAME.
+inline constexpr std::string_view site_roles = "link:";
+
+/// The prefixes that the caller may write by the role of a site; none while authentication is off, and none for root.
+/// The views are valid until the next command is applied.
+[[nodiscard]] std::vector<std::string_view> prefixes_of_site(const store& s, const caller& by);
+/// An upper bound of the bytes that the command adds under the prefix.
+[[nodiscard]] std::uint64_t put_bytes_under(std::string_view prefix, const command& c);
+/// Whether the command puts a checkpoint or a mode that is larger than any link's. No copy's size includes those keys.
+[[nodiscard]] bool has_oversized_link_key(const command& c);
+
 /// The quota of the HotStuff member that writes a copy.
 struct writer_quota {
   std::uint64_t bytes = 0;
@@ -43,6 +54,11 @@ class copy_limits {
   [[nodiscard]] std::optional<std::uint64_t> of(std::string_view prefix) const;
   /// Why the command is refused; empty unless it makes a copy grow beyond its limit.
   [[nodiscard]] std::string objection_to(const command& c) const;
+  /// Likewise for a site's command that puts keys under its prefix. A site can delete or omit its checkpoint, so this
+  /// does not rely on one.
+  [[nodiscard]] std::string objection_to_site(std::string_view prefix, const command& c) const;
+  /// Whether the copy stays within its limit if it grows by so much.
+  [[nodiscard]] bool has_capacity(std::string_view prefix, std::uint64_t bytes) const;
 
  private:
   [[nodiscard]] std::uint64_t size_of(std::string_view prefix) const;

@@ -2,11 +2,16 @@
 
 QUORUMD_OLD_PROGRAM may name a build before 0.7.0, for the tests of mixed versions. SEED repeats a random search."""
 
+import base64
+import http.client
+import json
 import os
 import random
 import re
 import shutil
 import signal
+import ssl
+import time
 import unittest
 import unittest.mock
 from typing import Any
@@ -157,6 +162,105 @@ class Limits(unittest.TestCase):
             centre.start()
         eventually(lambda: "link accept" in site.link("config/")["note"], 20)
         self.assertEqual(site.cli("get", "config/b").stdout, "the only copy\n")
+
+
+MARK = "quorumd-link/mark/s/"
+BIG = "v" * (LIMIT * 2 // 3)
+
+
+def b64(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def put(key: str, value: str = "", **more: Any) -> dict[str, Any]:
+    return {"request_put": {"key": b64(key), "value": b64(value), **more}}
+
+
+def delete(key: str, end: str = "") -> dict[str, Any]:
+    return {"request_delete_range": {"key": b64(key), "range_end": b64(end)}}
+
+
+class StolenSite(unittest.TestCase):
+    """The site's certificate sends requests that no link sends. The limit has room for one BIG value."""
+
+    def setUp(self) -> None:
+        self.centre = c = GuardedCluster("centre", settings=STEADY)
+        self.addCleanup(c.close)
+        c.admin("link", "allow", "s1", "--writes", "s/", "--dir", c.folder)
+        c.admin("link", "limit", "s/", str(LIMIT))
+        self.leader = c.leader()
+        self.node = (self.leader + 1) % 3
+
+    def send(self, path: str, body: dict[str, Any]) -> http.client.HTTPSConnection:
+        trust = ssl.create_default_context(cafile=self.centre.ca)
+        trust.load_cert_chain(self.centre.file("s1.crt"), self.centre.file("s1.key"))
+        line = http.client.HTTPSConnection(self.centre.client(self.node), context=trust, timeout=20)
+        self.addCleanup(line.close)
+        line.request("POST", "/v3/" + path, json.dumps(body))
+        return line
+
+    def takes(self, *operations: dict[str, Any]) -> bool:
+        return self.send("kv/txn", {"success": operations}).getresponse().status == 200
+
+    def keys(self) -> list[str]:
+        return [line.split("\t")[0] for line in self.centre.admin("export", "--prefix", "s/").stdout.splitlines()]
+
+    def check_is_full(self) -> None:
+        never = {"request_txn": {"failure": [put(MARK)]}}
+        self.send("kv/put", put("s/plain", BIG)["request_put"]).getresponse()
+        self.takes(put("s/unmarked", BIG))
+        self.takes(put("s/nested", BIG), never)
+        self.takes(put("s/marked", BIG), put(MARK))
+        self.assertEqual(self.keys(), ["s/a"])
+
+    def test_it_gains_nothing_without_its_checkpoint(self) -> None:
+        self.assertFalse(self.takes(put("s/a", BIG * 2)))
+        self.assertTrue(self.takes(put("s/a", BIG)))
+        self.check_is_full()  # it never had one
+        for deletion in (delete(MARK), delete(MARK, MARK + "\0")):
+            self.assertTrue(self.takes(put(MARK)) and self.takes(deletion))
+            self.check_is_full()
+        self.send("lease/grant", {"ID": 7, "TTL": 60}).getresponse()
+        self.assertTrue(self.takes(put(MARK, lease=7)))
+        self.assertEqual(self.send("lease/revoke", {"ID": 7}).getresponse().status, 200)
+        self.check_is_full()
+        self.assertTrue(self.takes(put(MARK)) and self.takes(delete("s/a"), put("s/b", BIG), put(MARK)))
+
+    def test_a_real_link_still_follows_at_its_limit(self) -> None:
+        c = self.centre
+        site = Single("s1", link_endpoints=c.endpoints(), link_writes="s/", link_ca=c.ca, link_cert=c.file("s1.crt"),
+                      link_key=c.file("s1.key"), **QUICK)
+        self.addCleanup(site.close)
+
+        def follows() -> bool:
+            return c.admin("export", "--prefix", "s/").stdout == site.keys("s/")
+
+        for seed in range(3):
+            rewrite(site, "s/", LIMIT, random.Random(seed))
+            eventually(follows, 60)
+        c.admin("link", "release", "s/")
+        site.cli("put", site.keys("s/").split("\t")[0], "")
+        eventually(lambda: "has keys of its own" in site.link("s/")["note"])
+        c.admin("link", "reset", "s/", "--force")
+        eventually(follows, 60)
+
+    def test_it_stores_no_data_in_its_checkpoint_or_mode(self) -> None:
+        for key in (MARK, "quorumd-link/mode/s/"):
+            self.assertEqual([self.takes(put(key, value)) for value in (BIG, "small")], [False, True])
+
+    def test_concurrent_writes_do_not_each_get_the_space_of_one_deletion(self) -> None:
+        self.assertTrue(self.takes(put("s/a", BIG), put(MARK)))
+        self.node = self.leader
+        followers = [p for i, p in enumerate(self.centre.processes) if i != self.leader]
+        for p in followers:
+            freeze(p)
+        lines = [self.send("kv/txn", {"success": [delete("s/a"), put(f"s/{n}", BIG), put(MARK)]}) for n in range(3)]
+        time.sleep(0.3)  # the leader decides meanwhile, and commits nothing
+        for p in followers:
+            p.send_signal(signal.SIGCONT)
+        for line in lines:
+            line.getresponse()
+        self.assertEqual(len(self.keys()), 1)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/kv/copy_limits.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/link/marks/mark.hpp"
 #include "daemon/protocol/links.hpp"
@@ -10,8 +11,7 @@
 /// The reports of sites, which their centre keeps as keys. docs/disk-format.md has their text.
 namespace quorumd::link {
 
-/// The user NAME is a site if it has the role of this prefix and NAME.
-inline constexpr std::string_view site_roles = "link:";
+using kv::site_roles;
 inline constexpr std::string_view report_keys = "quorumd-link/report/";
 [[nodiscard]] inline std::string report_key_of(std::string_view site) {
   return std::string(report_keys).append(site);

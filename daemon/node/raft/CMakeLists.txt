@@ -8,7 +8,8 @@ quorumd_library(node_raft
           snapshots/tenant_backups.cpp
           snapshots/snapshot_taker.cpp timing/lateness_history.cpp timing/margin_policy.cpp
           timing/patience_controller.cpp timing/timing_estimator.cpp timing/timing_service.cpp
-          writes/forward_replies.cpp writes/forwarder.cpp writes/pending_growth.cpp writes/write_path.cpp
+          writes/forward_replies.cpp writes/forwarder.cpp writes/pending_growth.cpp writes/site_admission.cpp
+          writes/write_path.cpp
   USES quorumd_coro quorumd_etcd_files quorumd_kv quorumd_kv_codec quorumd_metrics quorumd_node_common quorumd_node_group
        quorumd_node_keyspace quorumd_node_state quorumd_protocol quorumd_raft quorumd_storage quorumd_types
        quorumd_wire)

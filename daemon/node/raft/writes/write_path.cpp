@@ -117,11 +117,15 @@ bool write_path::exceeds_uncommitted(const write_request& r) const {
          uncommitted + r.command.encoded_bytes() > context_.options.raft.uncommitted_bytes_max;
 }
 
+/// Whether the keyspace has applied the entries of all earlier leaders.
+bool write_path::has_earlier_terms(const applier& state) const {
+  return context_.log.leads_and_is_current() && state.applied() >= stores_.term_start();
+}
+
 /// Only their effect shows whether the commands ahead fill the store, because they may replace or delete keys.
 bool write_path::store_has_room(const write_request& r, const applier& state) const {
   // The entries of earlier leaders may have values of any size.
-  if (r.puts.keep_values && (!context_.log.leads_and_is_current() || state.applied() < stores_.term_start()))
-    return false;
+  if (r.puts.keep_values && !has_earlier_terms(state)) return false;
   const std::uint64_t own = growth_.of(r.keyspace);
   return own < growth_factor * context_.options.ahead_bytes_max && !must_wait_for_quota(state.store(), own) &&
          !stores_.memory().must_wait(growth_.all());
@@ -207,10 +211,16 @@ void write_path::refuse_growth() {
     if (!r.grows && !(lacks_memory && adds_dispensable_account(state->store(), r))) return false;
     std::string why = full.empty() ? quota_objection(state->store(), payload_bytes(r), r.keyspace) : full;
     if (why.empty()) why = copy_objection(state->store(), r, free_bytes, pending_bytes);
-    pending_bytes += why.empty() ? payload_bytes(r) : 0;
-    if (why.empty()) return false;
-    context_.sinks.failed(r.to, request_errc::no_space, why);
-    return true;
+    site_admission::refusal no;
+    if (why.empty())
+      no = sites_.admit(state->store(), r, {free_bytes, pending_bytes, has_earlier_terms(*state)});
+    else
+      no = {request_errc::no_space, std::move(why)};
+    if (no.code == request_errc::none)
+      pending_bytes += payload_bytes(r);
+    else
+      context_.sinks.failed(r.to, no.code, no.text);
+    return no.code != request_errc::none;
   });
 }
 
@@ -260,6 +270,7 @@ void write_path::propose() {
   for (const auto& [id, bytes] : batch_by_keyspace_) by_keyspace_.remove(id, bytes); // if nothing was appended
   batch_by_keyspace_.clear();
   growth_.end_batch();
+  sites_.end_batch(context_.core.last_index());
 }
 
 void write_path::report_revocations() const {
@@ -368,6 +379,7 @@ void write_path::stop_leading(coro::duration passes_on_for) {
   proposed_bytes_ = {};
   by_keyspace_ = {};
   growth_.clear();
+  sites_.clear();
 }
 
 void write_path::expire(coro::time_point now) {

@@ -10,6 +10,7 @@
 #include "daemon/node/raft/writes/forward_replies.hpp"
 #include "daemon/node/raft/writes/forwarder.hpp"
 #include "daemon/node/raft/writes/pending_growth.hpp"
+#include "daemon/node/raft/writes/site_admission.hpp"
 #include "daemon/node/raft/writes/time_stamps.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/store_quota.hpp"
@@ -83,6 +84,7 @@ class write_path final : public request_queue {
   [[nodiscard]] command_bytes ahead() const;
   [[nodiscard]] bool may_take() const;
   [[nodiscard]] bool log_has_room(const write_request& r) const;
+  [[nodiscard]] bool has_earlier_terms(const applier& state) const;
   [[nodiscard]] bool store_has_room(const write_request& r, const applier& state) const;
   [[nodiscard]] bool exceeds_uncommitted(const write_request& r) const;
   [[nodiscard]] std::size_t ahead_of(kv::keyspace_id id, const applier* state) const;
@@ -114,6 +116,7 @@ class write_path final : public request_queue {
   keyspace_bytes by_keyspace_; ///< the batch and proposed_, once the cluster has a catalog
   std::vector<std::pair<kv::keyspace_id, std::size_t>> batch_by_keyspace_;
   pending_growth growth_{stores_};
+  site_admission sites_{stores_};
   std::uint64_t stored_before_ = 0;                        ///< apply_queues::stored_bytes() when the turn began
   std::size_t queued_before_ = 0;                          ///< apply_queues::queued_bytes() when the turn began
   coro::time_point notices_due_ = coro::time_point::max(); ///< the core holds them back until then; max: it does not
