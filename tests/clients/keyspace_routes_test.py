@@ -269,6 +269,50 @@ class Routes(TlsCase):
         self.assertNotIn(403, seen)
         eventually(lambda: UNKNOWN in c.cli(0, "--keyspace", "red", "get", "k", check=False).stderr)
 
+    def with_ann_as_user_of_green(self):
+        c = self.begin(TlsCluster("routes", 3, (*TLS, "keyspaces.groups=4", "keyspaces.domains=n1.example")))
+        c.cert("issue", "bob")
+        c.create("blue", "--certificate", "bob")
+        c.create("green")
+        for line in ("put k secret", "user add root:sesame", "user add ann --no-password", "user grant ann root", "auth enable"):
+            c.admin("--keyspace", "green", *line.split())
+        eventually(lambda: b64("secret") in self.stale_get(self.dial(c, self.trust(c, "ann"), "green.n1.example")))
+        return c
+
+    def stale_get(self, line):
+        return self.post(line, "kv/range", key=b64("k"), serializable=True)
+
+    def test_a_member_that_lags_lets_no_claimed_certificate_into_another_keyspace(self):
+        c = self.with_ann_as_user_of_green()
+        c.stop(0)
+        eventually(lambda: c.admin("keyspace", "update", "blue", "--certificate", "bob", "--certificate", "ann", node=1))
+        for other in c.processes[1:]:
+            freeze(other)
+        c.start(0)
+        eventually(lambda: c.admin("--keyspace", "green", "get", "k", "--stale"))
+
+        def as_ann():
+            return self.stale_get(self.dial(c, self.trust(c, "ann"), "green.n1.example"))
+
+        self.assertIn("whether another keyspace lists", as_ann())
+        self.assertIn('"revision"', self.stale_get(self.dial(c, self.trust(c, "bob"))))  # its claim is known
+        for other in c.processes[1:]:
+            other.send_signal(signal.SIGCONT)
+        seen = []
+        eventually(lambda: seen.append(as_ann()) or "unavailable" not in seen[-1], pause=0.005)
+        self.assertNotIn(b64("secret"), "".join(seen))
+
+    def test_a_member_that_lags_ends_the_connections_of_unlisted_certificates(self):
+        c = self.with_ann_as_user_of_green()
+        line = self.dial(c, self.trust(c, "ann"), "green.n1.example")
+        self.assertIn(b64("secret"), self.stale_get(line))
+        for other in c.processes[1:]:
+            freeze(other)
+        self.assertEqual(line.sock.recv(1), b"")
+        for other in c.processes[1:]:
+            other.send_signal(signal.SIGCONT)
+        eventually(lambda: b64("secret") in self.stale_get(self.dial(c, self.trust(c, "ann"), "green.n1.example")))
+
     def test_the_quota_bounds_accounts_and_tokens(self):
         c = self.begin(PortCluster("routes", 1, ("auth.bcrypt_cost=4",)))
         c.create("blue", "--open", "--quota", "2MiB")

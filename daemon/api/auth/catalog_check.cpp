@@ -43,22 +43,37 @@ struct catalog_check : std::enable_shared_from_this<catalog_check> {
   }
 };
 
+using first_step = void (catalog_check::*)(node::keyspace&);
+
+/// Begins the check in `default`.
+coro::task<bool> await_check(coro::loop* l, node::keyspace_host* by_default, std::shared_ptr<catalog_check> check,
+                             first_step begin) {
+  if (by_default->leader().missed(l->now())) co_return false;
+  by_default->call([check, begin](node::keyspace& space) { (*check.*begin)(space); });
+  // A group that has ended never answers, so this loop polls instead of being woken.
+  coro::duration pause = std::chrono::milliseconds(1);
+  for (; check->result == catalog_check::outcome::open && l->now() < check->deadline; pause += pause / 2)
+    co_await l->timers().sleep_for(std::min<coro::duration>(pause, check->deadline - l->now()));
+  co_return check->result == catalog_check::outcome::current;
+}
+
 } // namespace
 
 coro::task<bool> catch_up_with_keyspace(coro::loop* l, node::keyspace_host* by_default,
                                         const node::keyspace_directory* directory, std::string name,
                                         coro::time_point deadline) {
-  if (by_default->leader().missed(l->now())) co_return false;
   const auto check = std::make_shared<catalog_check>();
   check->directory = directory;
   check->name = std::move(name);
   check->deadline = deadline;
-  by_default->call([check](node::keyspace& space) { check->ask_catalog(space); });
-  // A group that has ended never answers, so this loop polls instead of being woken.
-  coro::duration pause = std::chrono::milliseconds(1);
-  for (; check->result == catalog_check::outcome::open && l->now() < deadline; pause += pause / 2)
-    co_await l->timers().sleep_for(std::min<coro::duration>(pause, deadline - l->now()));
-  co_return check->result == catalog_check::outcome::current;
+  return await_check(l, by_default, check, &catalog_check::ask_catalog);
+}
+
+/// The claims are in the log of `default`.
+coro::task<bool> catch_up_with_claims(coro::loop* l, node::keyspace_host* by_default, coro::time_point deadline) {
+  const auto check = std::make_shared<catalog_check>();
+  check->deadline = deadline;
+  return await_check(l, by_default, check, &catalog_check::ask_store);
 }
 
 } // namespace quorumd::api

@@ -18,4 +18,8 @@ inline constexpr std::chrono::milliseconds catalog_check_timeout{900};
                                                       const node::keyspace_directory* directory, std::string name,
                                                       coro::time_point deadline);
 
+/// Likewise for every acknowledged claim of a certificate.
+[[nodiscard]] coro::task<bool> catch_up_with_claims(coro::loop* l, node::keyspace_host* by_default,
+                                                    coro::time_point deadline);
+
 } // namespace quorumd::api

@@ -47,10 +47,17 @@ std::optional<keyspace_door::refusal> keyspace_door::objection_to(const selectio
   return std::nullopt;
 }
 
-keyspace_door::decision keyspace_door::decide(const arrival& a) const {
+bool keyspace_door::depends_on_claims(const arrival& a) const {
+  if (directory_ == nullptr || a.certificate.empty() || default_.self().by_charter || default_.auth().is_blind())
+    return false;
+  return !directory_->claim_on(a.certificate) && select({a}, *routes_.now()).name != client::default_keyspace;
+}
+
+keyspace_door::decision keyspace_door::decide(const arrival& a, bool knows_claims) const {
   keyspace_pass::holder who{a};
   const bool may_be_listed = directory_ != nullptr && !a.certificate.empty() && !default_.self().by_charter;
   if (may_be_listed) who.listed_by = directory_->keyspace_of_certificate(a.certificate);
+  who.is_unclaimed = knows_claims && !who.listed_by;
   const auto routes = routes_.now();
   const selection s = select(who, *routes);
   if (auto no = objection_to(s, who)) return *std::move(no);
@@ -71,6 +78,10 @@ keyspace_door::decision keyspace_door::decide(const arrival& a) const {
   }
   const auto found = directory_ != nullptr ? directory_->find(s.name) : std::nullopt;
   if (!found || !keyspace_pass::admits(*found, who)) return unknown(s.name);
+  if (const char* const doubt = keyspace_pass::doubt_about_claim(*directory_, *found->host, who))
+    return refusal{wire::request_errc::overloaded, doubt};
+  // The keyspace has no users now. If it gets some, the connection ends, but a request may be faster.
+  if (may_be_listed && !who.listed_by && !who.is_unclaimed) e.is_foreign = true;
   tenant_shares::share* const share = a.is_admin ? nullptr : shares_.enter(found->host->keyspace_id(), found->settings);
   if (!a.is_admin && share == nullptr)
     return refusal{
@@ -83,8 +94,13 @@ keyspace_door::decision keyspace_door::decide(const arrival& a) const {
 
 coro::task<keyspace_door::decision> keyspace_door::enter(coro::loop* l, arrival a) const {
   const coro::time_point deadline = l->now() + catalog_check_timeout;
+  bool knows_claims = false;
+  if (depends_on_claims(a)) {
+    auto checking = catch_up_with_claims(l, &default_, deadline);
+    knows_claims = co_await std::move(checking);
+  }
   for (std::string confirmed;;) { // the certificate may turn out to have moved to another keyspace
-    decision d = decide(a);
+    decision d = decide(a, knows_claims);
     const auto* const no = std::get_if<refusal>(&d);
     if (no == nullptr || no->depends_on.empty() || no->depends_on == confirmed) co_return d;
     confirmed = no->depends_on;

@@ -42,7 +42,8 @@ class keyspace_door {
   void set_directory(const node::keyspace_directory& d) { directory_ = &d; }
 
   using decision = std::variant<entry, refusal>;
-  /// This member may lag, so a majority confirms its state before it refuses a client for good. Runs on that loop.
+  /// This member may lag, so a majority confirms its state before it refuses a client for good, and before a
+  /// certificate names a user of a keyspace that does not list it. Runs on that loop.
   [[nodiscard]] coro::task<decision> enter(coro::loop* l, arrival a) const;
 
  private:
@@ -52,7 +53,10 @@ class keyspace_door {
   };
 
   [[nodiscard]] static selection select(const keyspace_pass::holder& who, const node::cluster_routes& routes);
-  [[nodiscard]] decision decide(const arrival& a) const;
+  /// Whether the client selects a tenant, with a certificate of which this member knows no claim.
+  [[nodiscard]] bool depends_on_claims(const arrival& a) const;
+  /// `knows_claims`: this member has all claims that were acknowledged before the client came.
+  [[nodiscard]] decision decide(const arrival& a, bool knows_claims) const;
   [[nodiscard]] std::optional<refusal> objection_to(const selection& s, const keyspace_pass::holder& who) const;
   [[nodiscard]] route_rules rules() const { return {default_, *directory_, routes_}; }
   [[nodiscard]] refusal unknown(const std::string& name) const;

@@ -16,6 +16,14 @@ bool keyspace_pass::admits(const node::keyspace_directory::listing& l, const hol
   return admits_without_user(l.settings, who) || l.host->auth().needs_users();
 }
 
+const char* keyspace_pass::doubt_about_claim(const node::keyspace_directory& d, const node::keyspace_host& tenant,
+                                             const holder& who) {
+  if (who.certificate.empty() || who.listed_by || !tenant.auth().needs_users()) return nullptr;
+  if (who.is_unclaimed && !d.may_miss_claims()) return nullptr;
+  return "this member is unavailable: it lags or reaches no majority, so it cannot tell whether another keyspace lists "
+         "the client's certificate; ask another member";
+}
+
 keyspace_pass::~keyspace_pass() {
   if (share_ != nullptr) shares_.leave(tenant_->keyspace_id());
 }
@@ -44,6 +52,7 @@ const char* keyspace_pass::why_misplaced() const {
 
 const char* keyspace_pass::objection() {
   if (ended_ == nullptr && (changes() != seen_ || (by_users_ && !tenant_->auth().needs_users()))) ended_ = judge();
+  if (ended_ == nullptr && tenant_) ended_ = doubt_about_claim(rules_.directory, *tenant_, holder_);
   if (ended_ != nullptr) return ended_;
   if (const char* const closed = closure(); closed == nullptr)
     was_admitted_ = true;

@@ -20,10 +20,16 @@ class keyspace_pass {
   struct holder : client_arrival {
     /// The keyspace that lists the certificate, as keyspace_directory::keyspace_of_certificate() said at the selection.
     std::optional<std::string> listed_by{};
+    /// A majority has confirmed that no keyspace had claimed the certificate when the client connected.
+    bool is_unclaimed = false;
   };
 
   /// Whether the keyspace admits the client. If only its authentication does, its users decide about each request.
   [[nodiscard]] static bool admits(const node::keyspace_directory::listing& l, const holder& who);
+
+  /// Why the certificate must not name a user of the tenant: another keyspace may have claimed it. Null if it may.
+  [[nodiscard]] static const char* doubt_about_claim(const node::keyspace_directory& d,
+                                                     const node::keyspace_host& tenant, const holder& who);
 
   /// A null `tenant` means `default`. The pass leaves the `share` at its end.
   keyspace_pass(const route_rules& rules, std::shared_ptr<const node::cluster_routes> selected_by,

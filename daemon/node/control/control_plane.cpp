@@ -12,6 +12,7 @@ namespace quorumd::node {
 namespace {
 
 constexpr auto learner_look_interval = std::chrono::milliseconds(250);
+constexpr auto lag_grace = std::chrono::seconds(1);            // the probe needs a round trip to succeed
 constexpr std::uint64_t routes_query = std::uint64_t{1} << 62; // no other question for a status has this id
 
 } // namespace
@@ -31,7 +32,8 @@ control_plane::control_plane(group& first, raft_ordering& its_raft, group_set& g
     , gathering_(context_.loop, context_.outside.board, context_.peers, context_.outside.transport)
     , requests_(context_, admin_, relay_, gathering_, first.the_keyspace())
     , router_(first.keyspaces(), groups)
-    , memory_({context_.options.self.id, context_.machine.queues().memory(), context_.outside.transport, cluster_}) {
+    , memory_({context_.options.self.id, context_.machine.queues().memory(), context_.outside.transport, cluster_})
+    , probe_(first) {
   report_joining();
 }
 
@@ -52,6 +54,7 @@ void control_plane::maintain() {
   context_.admitted.set_removed(guard_.is_removed() ? guard_.removal() : std::string());
   if (has_just_learned) context_.queues.refuse(request_errc::not_leader, guard_.removal());
   maintain_routes();
+  report_lag();
   report_joining();
   if (group_count() > 1) {
     cluster_.post_standing(context_.machine.ready().holds());
@@ -66,6 +69,14 @@ void control_plane::maintain() {
 void control_plane::maintain_routes() {
   if (routes_ == nullptr) return;
   routes_->follow(context_.options.self.id, cluster_.tracker().newest(), context_.state.members(), context_.peers);
+}
+
+/// Only tenants with certificates depend on it, so other clusters make no such reads.
+void control_plane::report_lag() {
+  const coro::time_point now = context_.loop.now();
+  const bool matters = routes_ != nullptr && routes_->now()->own.asks_certificates && groups_.changes() != 0;
+  if (!matters || !context_.machine.ready().holds() || probe_.look(now)) current_at_ = now;
+  context_.outside.board.post_first_lags(now - lag_grace > current_at_);
 }
 
 /// Only a learner knows how far it is in the further groups.

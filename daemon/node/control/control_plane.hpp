@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/node/control/currency_probe.hpp"
 #include "daemon/node/control/group_router.hpp"
 #include "daemon/node/control/leaders/leader_placement.hpp"
 #include "daemon/node/control/members/member_admin.hpp"
@@ -42,6 +43,7 @@ class control_plane final : public raft_supervisor {
   admin_services administration() override { return {.members = &requests_, .keyspaces = &router_}; }
 
   void maintain_routes();
+  void report_lag();
   void report_joining();
   void look_at_learners();
   /// By the applied roster; 0: it names no number.
@@ -63,6 +65,8 @@ class control_plane final : public raft_supervisor {
   member_requests requests_;
   group_router router_;
   member_memory memory_;
+  currency_probe probe_;
+  coro::time_point current_at_; ///< the last time at which the probe saw no lag
   log_index posted_members_;
   bool is_joining_ = false;    ///< as the board has it
   coro::time_point next_look_; ///< at the learners

@@ -59,6 +59,7 @@ class group_set final : public keyspace_directory, public group_lookup {
     return first().tenants().claim_on(name);
   }
   [[nodiscard]] bool has_claims() const override { return first().tenants().has_claims(); }
+  [[nodiscard]] bool may_miss_claims() const override { return board_.first_lags(); }
   [[nodiscard]] bool is_complete() const override;
   [[nodiscard]] std::uint64_t changes() const override;
 

@@ -31,6 +31,8 @@ class keyspace_directory {
   [[nodiscard]] virtual std::optional<std::string> claim_on(std::string_view name) const = 0;
   /// Whether a keyspace has ever listed a certificate.
   [[nodiscard]] virtual bool has_claims() const = 0;
+  /// Whether this member has failed for some seconds to keep up with the first group, whose log has the claims.
+  [[nodiscard]] virtual bool may_miss_claims() const = 0;
   /// False while a keyspace may be missing because this member has not caught up.
   [[nodiscard]] virtual bool is_complete() const = 0;
   /// Grows with each change of the answers above. 0: the cluster never had a keyspace.

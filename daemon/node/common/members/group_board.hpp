@@ -41,6 +41,10 @@ class group_board {
   void post_first_leader(node_id id) { first_leader_.store(id.value(), std::memory_order_relaxed); }
   [[nodiscard]] node_id first_leader() const { return node_id(first_leader_.load(std::memory_order_relaxed)); }
 
+  /// See keyspace_directory::may_miss_claims(). A cluster with one group posts this too.
+  void post_first_lags(bool lags) { first_lags_.store(lags, std::memory_order_relaxed); }
+  [[nodiscard]] bool first_lags() const { return first_lags_.load(std::memory_order_relaxed); }
+
   /// See leader_gathering.
   void post_gathering(bool on) { is_gathering_ = on; }
   [[nodiscard]] bool is_gathering() const { return is_gathering_; }
@@ -61,6 +65,7 @@ class group_board {
   std::shared_ptr<const roster> members_ = std::make_shared<const roster>();
   standings standings_;
   std::atomic<std::uint64_t> first_leader_ = 0;
+  std::atomic<bool> first_lags_ = false;
   std::atomic<bool> is_gathering_ = false;
 };
 
