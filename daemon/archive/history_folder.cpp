@@ -9,11 +9,11 @@ namespace quorumd::archive {
 namespace {
 
 template <class T>
-coro::task<result<std::optional<T>>> read_record(object_store* store, std::string path) {
+coro::task<result<std::optional<T>>> read_record(object_store* store, std::string path, bool may_be_damaged = true) {
   const auto bytes = co_await store->read(path, 0);
   const result<T> found = bytes ? T::decode(*bytes) : bytes.error();
   if (found) co_return std::optional(*found);
-  if (found.error().is == failure::kind::missing || found.error().is == failure::kind::damaged)
+  if (found.error().is == failure::kind::missing || (may_be_damaged && found.error().is == failure::kind::damaged))
     co_return std::optional<T>();
   co_return failure{found.error().is, path + ": " + found.error().text};
 }
@@ -35,7 +35,7 @@ coro::task<result<std::optional<head>>> history_folder::read_head() const {
 }
 
 coro::task<result<std::optional<policy>>> history_folder::read_policy() const {
-  return read_record<policy>(store_, name_ + '/' + policy_name);
+  return read_record<policy>(store_, name_ + '/' + policy_name, false); // no other object can stand in for it
 }
 
 coro::task<result<std::vector<head>>> history_folder::read_intents(std::uint64_t after_ms) const {

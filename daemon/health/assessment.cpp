@@ -57,11 +57,13 @@ std::vector<condition> conditions_in(status_rows rows, std::string_view asked) {
 
 void conceal(std::vector<condition>& all, audience caller) {
   const auto is_hidden = [caller](const condition& c) { return kind_of(c).shown_to > caller; };
-  std::erase_if(all, [&](const condition& c) { return is_hidden(c) && c.how == severity::note; });
+  if (caller == audience::everybody)
+    std::erase_if(all, [&](const condition& c) { return is_hidden(c) && c.how == severity::note; });
   for (condition& c : all) {
     if (!is_hidden(c)) continue;
     c.subject.clear();
-    c.text = "A user with the role quorumd:monitor sees the details.";
+    c.text = (c.how == severity::note ? c.title + ". " : "") +
+             "The admin socket and the role quorumd:monitor show the details.";
   }
 }
 

@@ -30,24 +30,30 @@ std::vector<condition> board::reported(coro::time_point now) const {
   return all;
 }
 
-const board::sighting* board::sighting_of(const condition& c) const {
-  const auto found = std::ranges::find_if(seen_, [&c](const sighting& s) { return s.what.is_same(c); });
+/// A feature sums up several keyspaces, links or sites in one condition, whose subject changes with their number.
+const board::sighting* board::sighting_of(const condition& c, const std::vector<condition>& all) const {
+  const auto is_renamed = [&](const sighting& s) {
+    return s.what.code == c.code && s.what.member.empty() && c.member.empty() &&
+           std::ranges::none_of(all, [&s](const condition& other) { return other.is_same(s.what); });
+  };
+  auto found = std::ranges::find_if(seen_, [&c](const sighting& s) { return s.what.is_same(c); });
+  if (found == seen_.end()) found = std::ranges::find_if(seen_, is_renamed);
   return found == seen_.end() ? nullptr : &*found;
 }
 
-board::changes board::observe(std::vector<condition> all, std::uint64_t now_ms) {
+board::changes board::observe(const std::vector<condition>& all, std::uint64_t now_ms) {
   changes out;
   std::vector<sighting> next;
+  std::vector<const sighting*> continued;
   const std::lock_guard lock(mutex_);
-  for (const sighting& s : seen_)
-    if (s.has_lasted && std::ranges::none_of(all, [&s](const condition& c) { return c.is_same(s.what); }))
-      out.cleared.push_back(s.what);
-  for (condition& c : all) {
-    const sighting* const before = sighting_of(c);
-    c.since_ms = before != nullptr ? before->what.since_ms : now_ms;
-    if (before != nullptr && !before->has_lasted) out.raised.push_back(c);
-    next.push_back({std::move(c), before != nullptr});
+  for (const condition& c : all) {
+    const sighting* const before = continued.emplace_back(sighting_of(c, all));
+    sighting& now = next.emplace_back(sighting{c, before != nullptr});
+    now.what.since_ms = before != nullptr ? before->what.since_ms : now_ms;
+    if (before != nullptr && (!before->has_lasted || c.how < before->what.how)) out.raised.push_back(now.what);
   }
+  for (const sighting& s : seen_)
+    if (s.has_lasted && std::ranges::count(continued, &s) == 0) out.cleared.push_back(s.what);
   seen_ = std::move(next);
   return out;
 }
@@ -63,7 +69,7 @@ std::vector<condition> board::observed() const {
 void board::date(std::vector<condition>& all, std::uint64_t now_ms) const {
   const std::lock_guard lock(mutex_);
   for (condition& c : all) {
-    const sighting* const seen = sighting_of(c);
+    const sighting* const seen = sighting_of(c, all);
     c.since_ms = seen != nullptr ? seen->what.since_ms : now_ms;
   }
 }

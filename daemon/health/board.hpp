@@ -28,11 +28,11 @@ class board {
 
   // --- the cluster's conditions ---
   struct changes {
-    std::vector<condition> raised; ///< they have lasted since the previous assessment
+    std::vector<condition> raised; ///< they have lasted since the previous assessment, or become more severe
     std::vector<condition> cleared;
   };
   /// Takes a new assessment. A condition that only one assessment has, as during an election, is no change.
-  changes observe(std::vector<condition> all, std::uint64_t now_ms);
+  changes observe(const std::vector<condition>& all, std::uint64_t now_ms);
   [[nodiscard]] std::vector<condition> observed() const;
   /// Sets each condition's `since_ms`. One that is newer than the last assessment gets `now_ms`.
   void date(std::vector<condition>& all, std::uint64_t now_ms) const;
@@ -46,7 +46,8 @@ class board {
     condition what;
     bool has_lasted = false;
   };
-  [[nodiscard]] const sighting* sighting_of(const condition& c) const;
+  /// The earlier sighting that `c` continues, if any. `all` is the assessment that has `c`.
+  [[nodiscard]] const sighting* sighting_of(const condition& c, const std::vector<condition>& all) const;
 
   mutable std::mutex mutex_; ///< the features run on different loops; held to copy a few texts, never for a put
   std::map<std::string, report> reports_;

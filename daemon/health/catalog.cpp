@@ -42,6 +42,7 @@ constexpr std::array<kind, static_cast<std::size_t>(code::invalid_messages) + 1>
     {code::diverged, "diverged", "only-one-member-has-writes-that-the-cluster-has-lost", alarm::corrupt, true},
     {code::log_end_lost, "log_end_lost", "a-member-has-lost-the-end-of-its-log"},
     {code::slow_disk, "slow_disk", slow_disks_anchor},
+    unready(code::disk_failing, "disk_failing", "the-disk-fails"),
     {code::disk_full, "disk_full", no_space_anchor, alarm::no_space},
     {code::quota_reached, "quota_reached", no_space_anchor, alarm::no_space},
     {code::quota_nearly_used, "quota_nearly_used", no_space_anchor},

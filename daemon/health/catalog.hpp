@@ -38,6 +38,7 @@ enum class code : std::uint8_t {
   diverged,
   log_end_lost,
   slow_disk,
+  disk_failing,
   // Space.
   disk_full,
   quota_reached,

@@ -212,6 +212,7 @@ client::status_row with_all_groups(client::status_row r, status_rows rows) {
 bool is_sound(const client::status_row& r, status_rows rows) {
   const bool is_slow = has_backlog(r) || lags(r, rows);
   if (!r.error.empty() || !r.accepting || is_slow || r.loading || r.lacks_entries) return false;
+  if (std::ranges::any_of(r.reported, [](const condition& c) { return kind_of(c).fails_readiness; })) return false;
   return r.corrupt.empty() && serves_all_groups(r, rows) && partitioned_from(r, rows) == nullptr;
 }
 

@@ -58,6 +58,8 @@ constexpr std::chrono::seconds stop_margin{15}; ///< time after shutdown.grace u
 /// How long to wait until names and addresses to listen on exist.
 constexpr std::chrono::seconds listen_patience{30};
 
+constexpr const char* waiting_status = "waiting for the other members";
+
 /// A running daemon. Its parts are created from bottom to top and destroyed from top to bottom.
 class server final : private node::process_reports {
  public:
@@ -126,7 +128,7 @@ class server final : private node::process_reports {
       const bool is_due = awaits_founders || clock_.now() - began >= std::chrono::seconds(1);
       if (is_due && !std::exchange(is_late, true) && may_wait_to_join()) waiting_.open(settings_, network_, security_);
       // An operator starts the first members one after the other. systemd's watchdog runs from here on.
-      if (awaits_founders && !std::exchange(announced_, true)) manager_.ready("waiting for the other members");
+      if (awaits_founders && !std::exchange(announced_, true)) manager_.ready(waiting_status);
       const int signal = wait_for_signal(std::chrono::milliseconds(20));
       if (signal == 0) continue;
       tell_stopping(signal);
@@ -395,7 +397,7 @@ class server final : private node::process_reports {
     tasks_->spawn(routes_file_.run_saving(&home(), &snapshot_worker_));
     monitor_ = std::make_unique<health_monitor>(*node_, node_->conditions());
     tasks_->spawn(monitor_->run());
-    tasks_->spawn(disk_probe_.run(&home(), [this] { return node_->applied_in_all_groups(); }));
+    tasks_->spawn(disk_probe_.run(&home(), &node_->conditions(), [this] { return node_->applied_in_all_groups(); }));
     if (const auto interval = manager_.watchdog_interval()) {
       std::vector<coro::loop*> loops;
       for (auto& l : loops_) loops.push_back(l.get());
@@ -453,7 +455,7 @@ class server final : private node::process_reports {
     if (announced_) manager_.reloading(); // systemd would take the end of a reload for the end of the start
     if (reloader_.reload_all().admins) reload_admins();
     if (clients_) clients_->invited().set_terms(join_token::terms_of(settings_.tls));
-    if (announced_) manager_.ready("serving clients at " + settings_.listen.client.text());
+    if (announced_) manager_.ready(clients_ ? "serving clients at " + settings_.listen.client.text() : waiting_status);
   }
 
   void reload_admins() {
@@ -517,7 +519,7 @@ class server final : private node::process_reports {
   reloader reloader_{settings_, reread_, security_, jwt_, site_, audit_};
   storage::posix_files files_{storage::posix_files::owner::directory};
   waiting_node waiting_{clock_};
-  disk_probe disk_probe_{settings_.node.data_dir.string(), clock_};
+  disk_probe disk_probe_{settings_.node.name, settings_.node.data_dir.string(), clock_};
   routes_file routes_file_{files_, settings_.node.data_dir.string(), *routes_};
   log_observer observer_{node_options_of(settings_).self.members,
                          node_options_of(settings_).group.initial,

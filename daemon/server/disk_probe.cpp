@@ -1,36 +1,57 @@
 #include "daemon/server/disk_probe.hpp"
 
+#include "daemon/phrases/phrases.hpp"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <chrono>
+#include <system_error>
 
 namespace quorumd::daemon {
 namespace {
 
 constexpr auto probe_interval = std::chrono::seconds(10);
 
-/// Only the time counts. The log's next write reports a disk that fails.
-bool touch_and_sync(const std::string& directory) {
+/// Returns errno, or 0.
+int touch_and_sync(const std::string& directory) {
   const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return false;
-  const bool is_synced = ::futimens(fd, nullptr) == 0 && ::fsync(fd) == 0;
+  if (fd < 0) return errno;
+  const int error = ::futimens(fd, nullptr) == 0 && ::fsync(fd) == 0 ? 0 : errno;
   ::close(fd);
-  return is_synced;
+  return error;
+}
+
+/// A lack of space, of files or of rights does not show that the log's next write would fail.
+bool is_disk_failure(int error) {
+  return error == EIO || error == EROFS || error == ENOENT || error == ESTALE || error == ENODEV || error == ENXIO;
 }
 
 } // namespace
 
-coro::task<void> disk_probe::run(coro::loop* l, std::function<std::uint64_t()> writes) {
+coro::task<void> disk_probe::run(coro::loop* l, health::board* failures, std::function<std::uint64_t()> writes) {
+  int error = 0;
   for (std::uint64_t before = writes();;) {
     co_await l->timers().sleep_for(probe_interval);
-    if (const std::uint64_t now = writes(); std::exchange(before, now) != now) continue;
+    if (const std::uint64_t now = writes(); std::exchange(before, now) != now && !is_disk_failure(error)) continue;
     began_ = clock_.now();
     auto probing = coro::run_on(worker_, *l, [this] { return touch_and_sync(directory_); });
-    co_await std::move(probing);
+    error = co_await std::move(probing);
     began_ = at_rest;
+    failures->post("disk", is_disk_failure(error) ? std::vector{failure(error)} : std::vector<health::condition>());
   }
+}
+
+health::condition disk_probe::failure(int error) const {
+  return {.code = name_of(health::code::disk_failing),
+          .how = health::severity::threatens,
+          .member = member_,
+          .title = "The disk of " + phrases::escaped_text(member_) + " fails",
+          .text = "It cannot sync its data directory: " + std::generic_category().message(error) + ".",
+          .advice = "Repair the volume or replace the member before you stop another one.",
+          .commands = {"journalctl -k -n 50"}};
 }
 
 coro::duration disk_probe::wait() const {

@@ -20,8 +20,10 @@ void waiting_node::open(const config::settings& s, coro::network& network, secur
     if (auto a = network.listen(probes.loop(), endpoint_of(l.at))) ports.push_back(secured.secure(std::move(*a), l));
   probes.start(std::move(ports));
 
+  (void)allowed_.add(s.admin.users, s.admin.groups); // the node warns of unknown ones
   early_server& admins = admins_.emplace(clock_, [this, name = s.node.name, cluster = s.cluster.name](coro::stream* c) {
-    return api::answer_early_status(c, row(name), cluster);
+    const auto caller = c->peer_credentials();
+    return api::answer_early_status(c, row(name, caller && allowed_.judge(*caller)), cluster);
   });
   auto opened = admin::admin_socket::open(admins.loop(), network, s.listen.admin.string());
   if (!opened.error.empty()) return;
@@ -48,7 +50,7 @@ bool waiting_node::awaits_founders() const {
   return awaits_founders_;
 }
 
-client::status_row waiting_node::row(const std::string& name) const {
+client::status_row waiting_node::row(const std::string& name, bool tells_reason) const {
   client::status_row r;
   r.name = name;
   r.version = version::number();
@@ -59,7 +61,7 @@ client::status_row waiting_node::row(const std::string& name) const {
                  .how = health::severity::stops,
                  .member = name,
                  .title = phrases::escaped_text(name) + " waits to join its cluster",
-                 .text = "Reason: " + reason_ + ".",
+                 .text = tells_reason ? "Reason: " + reason_ + "." : "Only the users of the admin socket see why.",
                  .advice = awaits_founders_ ? "Start the other members. A new cluster begins when all of them answer."
                                             : "Ask 'quorumd status' at another member.",
                  .commands = {"journalctl -u quorumd -n 50"}}};

@@ -29,13 +29,15 @@ class waiting_node {
   [[nodiscard]] bool awaits_founders() const;
 
  private:
-  [[nodiscard]] client::status_row row(const std::string& name) const;
+  /// The reason names other members, so it is only for the users of the admin socket.
+  [[nodiscard]] client::status_row row(const std::string& name, bool tells_reason) const;
 
   const coro::clock& clock_;
   mutable std::mutex mutex_; ///< the thread of the recovery writes these two
   std::string reason_ = "it asks the other members";
   bool awaits_founders_ = false;
 
+  admin::admins allowed_;
   std::unique_ptr<admin::admin_socket> socket_;
   std::optional<early_server> probes_;
   std::optional<early_server> admins_;

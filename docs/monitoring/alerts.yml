@@ -13,9 +13,11 @@ groups:
           summary: "{{ $labels.instance }} knows of no leader"
           description: &advice "'quorumd status' says what to do. docs/operating/troubleshooting.md explains the condition."
 
+      # A member that is cut off would name all the others.
       - alert: QuorumdMemberDisconnected
         expr: >-
-          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"member_unreachable|member_refused"})
+          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"member_unreachable|member_refused"}
+            unless on (job, cluster, instance) quorumd_condition{job="quorumd", code=~"no_leader|no_quorum"})
         for: 1m
         labels:
           severity: warning
@@ -98,7 +100,7 @@ groups:
 
       - alert: QuorumdFaultyMember
         expr: >-
-          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"not_voting|double_vote"})
+          max by (job, cluster, code, subject) (quorumd_condition{job="quorumd", code=~"not_voting|double_vote", severity!="note"})
         for: 2m
         labels:
           severity: warning

@@ -174,12 +174,15 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorumdArchiveOld"}', value: 1}
 
-  # Each condition fires one alert, although two members report it. A short one and an ordinary note fire none.
+  # Each condition fires one alert, although two members report it. A short one, an ordinary note and the view of a
+  # member that is cut off fire none.
   - interval: 1m
     input_series:
       - {series: 'up{job="quorumd", instance="n1"}', values: "1x20"}
-      - {series: 'quorumd_condition{job="quorumd", instance="n1", code="no_leader", severity="stops"}', values: "1x20"}
+      - {series: 'quorumd_condition{job="quorumd", instance="n3", code="no_leader", severity="stops"}', values: "1x20"}
       - {series: 'quorumd_condition{job="quorumd", instance="n1", code="member_unreachable", severity="threatens", subject="n3"}', values: "1x20"}
+      - {series: 'quorumd_condition{job="quorumd", instance="n3", code="member_unreachable", severity="threatens", subject="n1"}', values: "1x20"}
+      - {series: 'quorumd_condition{job="quorumd", instance="n1", code="not_voting", severity="note", subject="n4"}', values: "1x20"}
       - {series: 'quorumd_condition{job="quorumd", instance="n1", code="split", severity="stops"}', values: "1x20"}
       - {series: 'quorumd_condition{job="quorumd", instance="n1", code="corrupt", severity="threatens", subject="n2"}', values: "1x20"}
       - {series: 'quorumd_condition{job="quorumd", instance="n1", code="disk_full", severity="stops", subject="n1"}', values: "1x20"}
@@ -234,3 +237,77 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="QuorumdAbsent"}', value: 1}
+
+  - name: a copy is stale
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_link_age_seconds{job="quorumd", instance="n1", of="a/"}', values: "3+60x30"}
+      - {series: 'quorumd_link_age_seconds{job="quorumd", instance="n1", of="b/"}', values: "3x30"}
+      - {series: 'quorumd_link_mode{job="quorumd", instance="n1", of="b/"}', values: "2x30"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: QuorumdCopyStale, exp_alerts: []}
+      - eval_time: 16m
+        alertname: QuorumdCopyStale
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumd, instance: n1, of: a/}
+            exp_annotations:
+              summary: "n1: the copy of a/ is stale"
+              description: "'quorumd link status' at the site says why. For a site that is often cut off, raise the bound."
+
+  - name: the copy of s1 is near its limit
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_link_size_bytes{job="quorumd", instance="n1", of="s1"}', values: "70x9 90x30"}
+      - {series: 'quorumd_link_limit_bytes{job="quorumd", instance="n1", of="s1"}', values: "100x40"}
+    alert_rule_test:
+      - {eval_time: 18m, alertname: QuorumdCopyNearLimit, exp_alerts: []}
+      - eval_time: 22m
+        alertname: QuorumdCopyNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumd, instance: n1, of: s1}
+            exp_annotations:
+              summary: "n1: the copy of s1 is near its limit"
+              description: "At its limit the link stops. Delete keys at the source, or run 'quorumd link limit' here."
+
+  - name: the site s1 is silent, or one of its links has stopped
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_site_mode{job="quorumd", instance="n1", of="s1"}', values: "1x9 0x30"}
+    alert_rule_test:
+      - {eval_time: 18m, alertname: QuorumdSiteCutOff, exp_alerts: []}
+      - eval_time: 22m
+        alertname: QuorumdSiteCutOff
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumd, instance: n1, of: s1}
+            exp_annotations:
+              summary: "n1: the site s1 is silent, or one of its links has stopped"
+              description: "'quorumd link status' at the centre shows its last report and error."
+
+  - name: the site s1 is connected, but reads stale keys
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_site_read_age_seconds{job="quorumd", instance="n1", of="s1"}', values: "60x9 400x30"}
+      - {series: 'quorumd_site_mode{job="quorumd", instance="n1", of="s1"}', values: "1x40"}
+    alert_rule_test:
+      - {eval_time: 18m, alertname: QuorumdSiteReadsStale, exp_alerts: []}
+      - eval_time: 22m
+        alertname: QuorumdSiteReadsStale
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumd, instance: n1, of: s1}
+            exp_annotations:
+              summary: "n1: the site s1 is connected, but reads stale keys"
+              description: "Its link is too slow for the changes. With a long link.check_every, raise the bound."
+
+  - name: the certificate of the site s1 expires within 30 days
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_site_certificate_expiry_time_seconds{job="quorumd", instance="n1", of="s1"}', values: "2592590x40"}
+    alert_rule_test:
+      - {eval_time: 18m, alertname: QuorumdSiteCertificateExpires, exp_alerts: []}
+      - eval_time: 22m
+        alertname: QuorumdSiteCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumd, instance: n1, of: s1}
+            exp_annotations:
+              summary: "n1: the certificate of the site s1 expires within 30 days"
+              description: "Run 'quorumd cert renew' with the sites' CA, and copy the result to each member of the site."

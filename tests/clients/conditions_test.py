@@ -1,5 +1,6 @@
 """Real members raise and clear their conditions, and every sign of health agrees."""
 
+import functools
 import json
 import pathlib
 import shutil
@@ -74,6 +75,21 @@ class Members(Case):
         tracer.kill()
         cleared("slow_disk", ask)
 
+    def test_an_idle_member_that_has_lost_its_directory_is_not_counted_on(self) -> None:
+        c = self.use(Cluster("conditions", settings=STEADY))
+        data = pathlib.Path(c.file("n3"))
+        data.rename(c.file("moved"))
+        self.assertEqual(raised("disk_failing", at_socket(c, 0))["subject"], "n3")
+        self.assertIn("cannot lose a voter", c.cli(0, "status").stderr)
+        self.assertRegex(page(c.client(2), "/readyz"), "503 .*disk of n3 fails")
+        pathlib.Path(c.file("moved")).rename(data)
+        cleared("disk_failing", at_socket(c, 0))
+
+    def test_a_client_address_is_no_address_for_members(self) -> None:
+        c = self.use(Cluster("conditions"))
+        for i in range(3):
+            self.assertIn("serves its clients at", at_socket(c, 0)("member", "update", f"n{i + 1}={c.client(i)}", check=False).stderr)
+
     def test_a_vote_that_waits_for_the_disk_fails_the_probe(self) -> None:
         c = self.started()
         m = c.others(c.leader())[0]
@@ -140,11 +156,14 @@ class Joins(Case):
         ask = at_socket(c, 0)
         ask("keyspace", "create", "t", "--open")
         eventually(lambda: ask("status", "--check"))
-        for i in (2, 1, 2):
+        gates = (lambda i: page(c.client(i), "/readyz") == "ok", lambda i: at_socket(c, i)("health", "--keyspace", "t"),
+                 lambda i: at_socket(c, i)("status", "--check"))
+        for i, gate in zip((2, 1, 2), gates, strict=True):
             c.kill(i)
             shutil.rmtree(c.file(f"n{i + 1}"))
             c.start(i)
-            eventually(lambda i=i: page(c.client(i), "/readyz") == "ok", 60, pause=0.005)
+            eventually(functools.partial(gate, i), 60, pause=0.005)
+            self.assertRegex(at_socket(c, i)("member", "list").stdout, f"n{i + 1} +voter")
         eventually(lambda: ask("status", "--check"))
 
     def test_only_a_learner_that_awaits_its_vote_is_not_ready(self) -> None:

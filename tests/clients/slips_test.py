@@ -57,6 +57,22 @@ class Archives(SlipTest):
         eventually(lambda: self.q("put", "k", "v") and not first.exists(), 60)
         self.assertRegex(self.log.read_text(), r"removing \d+ snapshots? and \d+ pieces? of history .* for 1s\n")
 
+    def test_a_damaged_or_missing_record_weakens_nothing(self):
+        self.begin()
+        key = self.new_key("key")
+        self.archive_once("--keep-all", "--encrypt-to", key)
+        policy = self.objects("policy")[0]
+        policy.write_bytes(policy.read_bytes()[:-1] + bytes([policy.read_bytes()[-1] ^ 1]))
+        self.assertEqual(self.archive("verify", "--identity", self.c.file("key"), check=False).returncode, CORRUPTION)
+        before = self.objects("*")
+        archiver = self.archiver("--keep", "1s", wait=False)
+        self.says("remove that object")
+        archiver.kill()
+        self.assertEqual(self.objects("*"), before)
+        for record in (policy, *self.objects("head")):
+            record.unlink()
+        self.assertIn("plain text", self.refused())
+
     def test_the_encryption_ends_only_by_an_option(self):
         self.begin()
         old, new = self.new_key("old"), self.new_key("new")

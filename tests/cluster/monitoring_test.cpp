@@ -92,6 +92,7 @@ TEST_CASE("the dashboard and the alerts only use metrics that exist") {
   for (std::size_t i = 0; i < c.size(); ++i) there.merge(series_of(metrics_page(c, i)));
   there.insert("quorumd_archive_last_time_seconds");                                       // with an archiver
   there.insert({"quorumd_backup_last_time_seconds", "quorumd_tls_certificate_days_left"}); // after a backup, with TLS
+  there.insert("quorumd_condition"); // tests/clients/conditions_test.py reads it
   // With sites: tests/clients/sites_fleet_test.py reads them.
   there.insert({"quorumd_site_mode", "quorumd_site_read_age_seconds", "quorumd_site_certificate_expiry_time_seconds"});
   // With HotStuff: tests/clients/health_test.py reads them.
@@ -104,7 +105,8 @@ TEST_CASE("the dashboard and the alerts only use metrics that exist") {
     std::size_t names = 0;
     for (std::sregex_iterator at(text.begin(), text.end(), name), end; at != end; ++at, ++names) {
       std::string asked = at->str();
-      if (std::string(file) == "README.md") asked += "_bucket"; // it names a distribution as a whole
+      if (std::string(file) == "README.md" && !there.contains(asked))
+        asked += "_bucket"; // it names a distribution as a whole
       CHECK_MESSAGE(there.contains(asked), (std::string(file) + " asks for " + asked));
     }
     CHECK(names > 0);

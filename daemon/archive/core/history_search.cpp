@@ -47,7 +47,8 @@ history_search::next history_search::read_next_folder() {
 history_search::next history_search::take_head(std::optional<head> end) {
   folder& f = current();
   f.end = std::move(end);
-  if (!f.end) return read_next_folder();
+  if (!f.end && f.recorded) return read_next_folder();
+  if (!f.end) return await(state::reading_chains, act::read_chains{f.name}); // only its objects can tell
   f.has_ended = f.end->cluster == first_.log.cluster && first_.log.groups != 0 && f.end->is_given_up();
   f.is_encrypted = f.end->recipients != 0;
   if (!f.end->is_of(first_.log) && f.end->recipients != undated_mark) return read_next_folder();
@@ -57,7 +58,8 @@ history_search::next history_search::take_head(std::optional<head> end) {
 history_search::next history_search::take_chains(const chains& all) {
   folder& f = current();
   if (!all.bases().empty()) f.is_encrypted = all.bases().back().snapshot.is_encrypted;
-  if (!f.end.value().is_of(first_.log)) return read_next_folder();
+  if (!f.end) f.kept = all.kept();
+  if (!f.end || !f.end->is_of(first_.log)) return read_next_folder();
   f.end_ms = all.end_ms();
   f.kept = all.kept();
   return await(state::checking_loss, check_.emplace(f.name, f.end.value(), nullptr).begin());
@@ -124,7 +126,7 @@ std::string history_search::name_of_new_history() const {
 precedent history_search::before() const {
   const auto is_own = [this](const folder& f) { return !f.recorded || f.recorded->cluster_name == cluster_name(); };
   const auto rank = [&](const folder& f) {
-    const bool tells = f.recorded || f.end;
+    const bool tells = f.recorded || f.end || f.is_encrypted || f.kept.count() != 0;
     return std::tuple(tells, f.name == found_.history, is_own(f), f.end ? f.end->at_ms : 0);
   };
   const auto best = std::ranges::max_element(folders_, {}, rank);

@@ -37,12 +37,10 @@ action log_follower::await(state s, action a) {
 }
 
 /// The member makes it a condition. The cluster has conditions for its own failures, and an archiver that an operator
-/// stops leaves none behind.
+/// stops leaves none behind. A failed removal loses nothing.
 std::string log_follower::failure_to_report() const {
   if (is_stopping_) return {};
-  if (!store_failure_.empty()) return store_failure_;
-  const std::string of_snapshots = context_.reports.failure_of(duty::snapshots);
-  return of_snapshots.empty() ? context_.reports.failure_of(duty::retention) : of_snapshots;
+  return store_failure_.empty() ? context_.reports.failure_of(duty::snapshots) : store_failure_;
 }
 
 action log_follower::step(result<answer> outcome) {

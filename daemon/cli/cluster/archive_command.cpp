@@ -87,7 +87,7 @@ int print_archive(const std::vector<archive_place::history>& all, bool json) {
   std::vector<std::vector<std::string>> cells{{"HISTORY", "FROM", "UNTIL", "AGE", "CLUSTER", "KEPT"}};
   json_writer w;
   w.begin_object().key("histories").begin_array();
-  for (const auto& [folder, chains, policy, is_ahead] : all) {
+  for (const auto& [folder, chains, policy, is_ahead, has_damaged_policy] : all) {
     if (is_ahead) remark("history " + folder.name() + " ends in the future, so a clock is or was wrong");
     w.begin_object()
         .text("history", folder.name())

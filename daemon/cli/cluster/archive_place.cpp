@@ -5,6 +5,7 @@
 #include "daemon/archive/stores/s3_store.hpp"
 #include "daemon/cli/framework/encryption.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal.hpp"
 
 #include <algorithm>
 
@@ -41,8 +42,9 @@ coro::task<result<std::vector<archive_place::history>>> archive_place::histories
     const bool is_ahead = found->end_ms() > coro::steady_clock().calendar_ms() + 60'000;
     if (found->end_ms() == 0) continue;
     auto policy = co_await folder.read_policy();
-    if (!policy) co_return error_of(policy.error());
-    all.push_back({folder, std::move(*found), std::move(*policy), is_ahead});
+    if (!policy && policy.error().is != archive::failure::kind::damaged) co_return error_of(policy.error());
+    if (!policy) remark(policy.error().text + ". No restore needs it, but no archiver starts beside it");
+    all.push_back({folder, std::move(*found), policy ? std::move(*policy) : std::nullopt, is_ahead, !policy});
   }
   if (all.empty())
     co_return error(config::exit_code::unavailable,

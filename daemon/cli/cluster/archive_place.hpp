@@ -16,6 +16,7 @@ class archive_place {
     archive::chains chains;
     std::optional<archive::policy> policy; ///< earlier versions record none
     bool is_ahead = false;                 ///< it ends in the future, so a wrong clock has dated it
+    bool has_damaged_policy = false;
   };
 
   [[nodiscard]] static result<std::unique_ptr<archive_place>> open(coro::loop& loop, const invocation& in,

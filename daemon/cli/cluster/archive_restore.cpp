@@ -204,7 +204,8 @@ coro::task<int> restore_archive(const invocation* in, std::vector<archive_place:
   }
   int code = writes ? write_restored(*in, files, std::move(*file), *state) : config::exit_code::ok;
   if (code == config::exit_code::ok) code = print(restored_text(*state, (*from)->folder.name(), others, in->json()));
-  const bool is_sound = state->damage.empty() && !state->lacks_head && (!others || others->damage.empty());
+  const bool is_sound = state->damage.empty() && !state->lacks_head && (!others || others->damage.empty()) &&
+                        std::ranges::none_of(all, &archive_place::history::has_damaged_policy);
   co_return writes || is_sound ? code : config::exit_code::corruption;
 }
 

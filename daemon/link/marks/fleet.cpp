@@ -46,7 +46,7 @@ client::site_row read_report(std::string_view text, const moment& now) {
     site.error_age += *site.report_age;
     if (f.find("read_age_ms") != nullptr) site.read_age = ms("read_age_ms") + *site.report_age;
     if (!is_stale(site)) site.mode = mode_named(f.text("mode"));
-    site.is_stopped = !is_stale(site) && f.flag("stopped");
+    site.is_stopped = f.flag("stopped"); // silence does not repair it
   }
   return sound ? site : client::site_row{.error = "its report cannot be read"};
 }

@@ -63,10 +63,11 @@ void add_link_conditions(std::vector<health::condition>& all, const client::link
                                .title = "A link has never worked",
                                .text = "These prefixes have no copy yet",
                                .advice = "Check link.endpoints, the certificate, and the network to the centre."});
-  cut_off.append_to(all, {.code = name_of(code::link_cut_off),
-                          .title = "A link is cut off",
-                          .text = "the links of these prefixes are cut off, so their copies grow stale",
-                          .advice = "They continue by themselves when the centre answers."});
+  cut_off.append_to(
+      all, {.code = name_of(code::link_cut_off),
+            .title = "A link is cut off",
+            .text = "the links of these prefixes are cut off, so their copies grow stale",
+            .advice = "They continue by themselves when the centre answers. If it never has, check link.endpoints."});
 }
 
 void add_site_conditions(std::vector<health::condition>& all, const client::links_reply& links) {

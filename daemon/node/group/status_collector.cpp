@@ -8,7 +8,6 @@
 
 namespace quorumd::node {
 namespace {
-constexpr auto patience = std::chrono::milliseconds(500);
 
 /// The figures of a further group are a moment old, so only those of a replica that does not keep up count.
 void add_lag_of_groups(std::vector<client::status_row>& rows) {
@@ -53,7 +52,8 @@ void status_collector::begin(coro::time_point now) {
   collection& c = open_;
   c.id = next_id_++;
   c.began = now;
-  c.deadline = now + patience;
+  const std::chrono::milliseconds timeout = seams_.source.answer_timeout();
+  c.deadline = now + timeout;
   const roster& members = seams_.source.listed();
   clocks_.forget_if([&](node_id id) { return !members.records.contains(id) || !seams_.transport.connected(id); });
   wire::absence_map absent = seams_.transport.absent();
@@ -68,7 +68,8 @@ void status_collector::begin(coro::time_point now) {
     client::status_row row{
         .id = id, .name = m.name, .address = m.address, .witness = m.witness, .learner = learner, .error = {}};
     if (seams_.transport.connected(id)) {
-      row.error = "no answer within 0.5 s";
+      row.error = "no answer within " + std::to_string(timeout.count() / 1000) + "." +
+                  std::to_string(timeout.count() % 1000 / 100) + " s";
       seams_.transport.send(id, wire::status_query{.id = c.id, .group = seams_.group});
       ++c.missing;
     } else {

@@ -9,6 +9,7 @@
 #include "wire/handshake.hpp"
 #include "wire/peer_sender.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -25,6 +26,8 @@ class status_source {
   [[nodiscard]] virtual const roster& listed() const = 0;
   /// The row that the other members get.
   [[nodiscard]] virtual client::status_row own_row() const = 0;
+  /// How long a round waits for the other members.
+  [[nodiscard]] virtual std::chrono::milliseconds answer_timeout() const { return std::chrono::milliseconds(500); }
 };
 
 /// Asks all members for their rows of the status table, and answers their questions. One round is open at a time, and
@@ -41,7 +44,7 @@ class status_collector {
   explicit status_collector(seams s)
       : seams_(s) {}
 
-  /// The receiver gets the rows, sorted by name, when all members have answered or half a second has passed.
+  /// The receiver gets the rows, sorted by name, when all members have answered or the source's timeout has passed.
   void collect(coro::time_point now, status_receiver r);
   /// Begins a round at once if the cluster's time is unknown. It replaces an open round, which has asked only the
   /// members that were connected then.

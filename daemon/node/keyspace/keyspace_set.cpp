@@ -92,10 +92,12 @@ void keyspace_set::admit(write_request r) {
 }
 
 void keyspace_set::admit(read_request r) {
-  // The health of the root keyspace stands for the whole member.
-  if (!r.needs_data && !r.stale && !r.keyspace && root_.corrupt().empty()) // that has an error code of its own
-    if (const std::string why = health::why_unready(consensus_.cluster.own_status()); !why.empty())
+  if (!r.needs_data && !r.stale && root_.corrupt().empty()) { // a probe; corruption has an error code of its own
+    client::status_row own = consensus_.cluster.own_status();
+    if (r.keyspace) own.further.clear(); // only the root keyspace stands for all groups
+    if (const std::string why = health::why_unready(own); !why.empty())
       return context_.turn.sinks.failed(r.to, request_errc::no_quorum, why);
+  }
   if (keyspace* const k = keyspace_for(r.keyspace, r.to)) k->admit(std::move(r));
 }
 

@@ -28,6 +28,18 @@ TEST_CASE("a condition keeps its start, and only one that lasts is logged") {
   CHECK(b.observed().empty());
 }
 
+TEST_CASE("a condition goes on when it covers a second subject, and is logged again when it gets worse") {
+  board b;
+  condition c{.code = name_of(code::link_stopped), .subject = "a/"};
+  b.observe({c}, 1000);
+  b.observe({c}, 2000);
+  c.subject.clear();
+  const board::changes second = b.observe({c}, 3000);
+  CHECK((second.raised.empty() && second.cleared.empty()));
+  c.how = severity::stops;
+  CHECK(b.observe({c}, 4000).raised.at(0).since_ms == 1000);
+}
+
 TEST_CASE("an archiver's failure ends with its silence or its successor, but not with another archiver's work") {
   board b;
   const coro::time_point now;

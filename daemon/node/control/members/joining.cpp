@@ -23,6 +23,7 @@ bool awaits_vote(node_id self, const roster& newest, const roster& applied, cons
 
 health::condition joining_member(const std::string& name) {
   return {.code = name_of(health::code::joining),
+          .how = health::severity::threatens, // scripts wait for `status --check` before they replace the next member
           .member = name,
           .title = phrases::escaped_text(name) + " does not vote yet",
           .text = "The leader promotes it when it has caught up.",

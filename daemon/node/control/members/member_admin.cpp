@@ -124,6 +124,13 @@ std::string member_admin::add(const std::string& name, const std::string& addres
   return set_address(id, address, next);
 }
 
+/// Open streams outlast a wrong address, so the cluster would lose its majority only at the next start.
+bool member_admin::is_client_address(const std::string& address) const {
+  const auto serves_there = [&address](const auto& each) { return each.second.client_address == address; };
+  return !address.empty() &&
+         (address == context_.options.self.client_address || std::ranges::any_of(context_.peers, serves_there));
+}
+
 /// Sets `id` to the new member's number.
 std::string member_admin::replace(const client::member_change& c, const client::member_spec& m, node_id& id,
                                   roster& next) const {
@@ -190,6 +197,9 @@ std::string member_admin::plan_one(const client::member_change& c, const client:
     next.records[id].promotes = false;
     return {};
   case member_action::update:
+    if (!c.force && is_client_address(m.address))
+      return m.name + ": a member serves its clients at " + m.address +
+             ". Name the address of listen.peer, or use --force";
     return (m.priority || !m.timetable.empty()) && m.address.empty() ? std::string() : set_address(id, m.address, next);
   case member_action::replace:
     return replace(c, m, id, next);

@@ -94,6 +94,7 @@ class member_admin {
   [[nodiscard]] std::string too_old(const client::member_change& c, const roster& next) const;
   [[nodiscard]] bool under_way() const;
   [[nodiscard]] bool alive(node_id id) const;
+  [[nodiscard]] bool is_client_address(const std::string& address) const;
   [[nodiscard]] member_answer refusal(wire::request_errc error, const std::string& text) const;
   void note_progress(waiter& w, coro::time_point now) const;
   [[nodiscard]] std::optional<member_answer> outcome(const waiter& w, coro::time_point now) const;

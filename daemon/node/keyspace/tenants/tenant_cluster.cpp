@@ -1,5 +1,7 @@
 #include "daemon/node/keyspace/tenants/tenant_cluster.hpp"
 
+#include "daemon/health/catalog.hpp"
+
 #include <utility>
 #include <vector>
 
@@ -38,6 +40,8 @@ client::status_row without_store(const client::status_row& whole) {
   row.lacks_entries = whole.lacks_entries;
   row.diverged = whole.diverged;
   row.of_keyspace = true;
+  for (const health::condition& c : whole.reported)
+    if (health::kind_of(c).shown_to == health::audience::everybody) row.reported.push_back(c);
   return row;
 }
 

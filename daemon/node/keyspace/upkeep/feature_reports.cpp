@@ -38,7 +38,7 @@ void post_archiver(health::board& to, const client::log_request& r, coro::time_p
             .how = health::severity::threatens,
             .title = r.archived_ms == 0 ? "The archiver has stored nothing since its start" : "The archiver fails",
             .text = "It says: " + phrases::plain_line(r.failure) + ".",
-            .advice = "Check its place and its rights there. New writes cannot be restored meanwhile.",
+            .advice = "Check its place and its rights there.",
             .commands = {"journalctl -u quorumd-archive -n 50"}}},
           now + archiver_silence_max);
 }
