@@ -574,6 +574,11 @@ std::vector<std::string> warnings(const settings& s) {
                   ", which only this machine can reach. Set advertise.client to an address that clients can reach, and "
                   "listen.client to one that accepts them");
   const tls_settings& t = s.tls;
+  // Every client port with TLS needs tls.clients. An invitation sets that key later.
+  const bool may_be_invited = s.cluster.joins() && t.cert.empty();
+  if (t.client_certs == tls_use::required && t.clients == tls_use::off && !may_be_invited)
+    out.emplace_back("tls.client_certs=required keeps no client out, because no client port has TLS. Set "
+                     "tls.clients=required");
   if (t.members == tls_use::off) return out;
   if (t.member_checks == tls_checks::none)
     out.emplace_back("with tls.member_checks=none, TLS between members encrypts, but proves nobody's identity. Keep "

@@ -107,6 +107,19 @@ std::vector<time_range> chains::ranges() const {
   return all;
 }
 
+std::vector<time_range> chains::gaps() const {
+  std::vector<time_range> all;
+  if (pieces_.empty()) return all; // an archive of only snapshots never has the times between them
+  const auto lone_seal = std::ranges::find(strays_, object_name::kind::seal, &object_name::is);
+  std::uint64_t next_ms = lone_seal == strays_.end() ? latest : next_second(lone_seal->at_ms);
+  for (const time_range& r : ranges()) {
+    if (next_ms < r.from_ms) all.push_back({next_ms, r.from_ms - 1000});
+    next_ms = r.until_ms + 1000;
+  }
+  if (next_ms <= end_ms_) all.push_back({next_ms, floor_second(end_ms_)});
+  return all;
+}
+
 /// A snapshot stays until the next one is older than the retention.
 std::chrono::milliseconds chains::kept() const {
   const std::uint64_t from_ms = bases_.size() < 2 ? end_ms_ : std::min(end_ms_, bases_[1].seal.at_ms);

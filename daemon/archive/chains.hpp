@@ -46,6 +46,10 @@ class chains {
   /// The newest time at which a branch ends.
   [[nodiscard]] std::uint64_t end_ms() const { return end_ms_; }
   [[nodiscard]] std::vector<time_range> ranges() const;
+  /// The times that the archive's objects span, but that cannot be restored. Names do not tell the cause: a lost piece
+  /// looks like a pause of the archiver, and a lost oldest snapshot like a removal that was interrupted before the
+  /// seal.
+  [[nodiscard]] std::vector<time_range> gaps() const;
   /// The shortest retention that leaves all these snapshots.
   [[nodiscard]] std::chrono::milliseconds kept() const;
   /// The snapshots that have a seal, and the pieces.

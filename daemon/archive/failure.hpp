@@ -3,12 +3,20 @@
 #include "consensus/storage/storage_error.hpp"
 
 #include <functional>
+#include <optional>
 #include <span>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 
 namespace quorumd::archive {
+
+/// The response with which a proxy or a service for credentials has refused a request.
+struct http_refusal {
+  unsigned status = 0;
+  std::string code{}; ///< AWS's error code; empty if there is none
+  std::string retry_after{};
+};
 
 struct failure {
   enum class kind : std::uint8_t {
@@ -22,6 +30,7 @@ struct failure {
 
   kind is = kind::unavailable;
   std::string text{};
+  std::optional<http_refusal> refusal{};
 
   [[nodiscard]] static failure of(const storage::error& e) {
     using enum storage::error_code;
@@ -43,8 +52,8 @@ using result = boost::system::result<T, failure>;
 [[nodiscard]] inline failure damaged(std::string text) {
   return {failure::kind::damaged, std::move(text)};
 }
-[[nodiscard]] inline failure unavailable(std::string text) {
-  return {failure::kind::unavailable, std::move(text)};
+[[nodiscard]] inline failure unavailable(std::string text, std::optional<http_refusal> refusal = std::nullopt) {
+  return {failure::kind::unavailable, std::move(text), std::move(refusal)};
 }
 [[nodiscard]] inline failure misused(std::string text) {
   return {failure::kind::usage, std::move(text)};

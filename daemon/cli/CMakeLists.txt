@@ -11,6 +11,8 @@ add_custom_command(OUTPUT ${page_source} VERBATIM
   DEPENDS ${page_paths} console/embed.cmake)
 # A change of the page recompiles only this file.
 set_source_files_properties(${page_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# Only this file needs etcd's messages.
+set_source_files_properties(keys/mirror_question.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # These sources work on each key, byte or request.
 set(hot "/(bench|import|export|csv_records|pair_doubts|pair_lines|json_dump|sorted_keys|kv_output|range_pages|escapes|json_output|streams).cpp")
@@ -26,8 +28,8 @@ quorumd_library(cli
           console/cluster_view.cpp console/console.cpp console/console_service.cpp console/gate.cpp console/http_server.cpp console/key_details.cpp console/key_tree_view.cpp console/list_views.cpp framework/condition_output.cpp console/url_text.cpp ${page_source}
           framework/link_rows.cpp sites/link.cpp sites/link_accept.cpp sites/site_accounts.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
           keyspaces/keyspace.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_options.cpp
-          keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_member_folder.cpp
-          framework/streams.cpp cluster/backup_folder.cpp cluster/survivor_backup.cpp cluster/charter_review.cpp
+          keys/mirror_command.cpp keys/mirror_question.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_member_folder.cpp
+          framework/confirmation.cpp framework/redaction.cpp framework/streams.cpp cluster/backup_folder.cpp cluster/survivor_backup.cpp cluster/charter_review.cpp
           cluster/archive_command.cpp cluster/archive_place.cpp cluster/archive_restore.cpp framework/encryption.cpp
           framework/key_versions.cpp framework/time_text.cpp keys/history_command.cpp keys/undo.cpp keys/undo_plan.cpp
           keys/undo_preview.cpp keys/undo_writer.cpp keys/du.cpp framework/client_rows.cpp measuring/clients.cpp
@@ -36,4 +38,4 @@ quorumd_library(cli
        quorumd_wire quorumd_http1 quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_hotstuff quorumd_mirror
        quorumd_link_marks quorumd_telemetry quorumd_server quorumd_version Boost::json Boost::program_options
        absl::strings absl::time quorumd_node_state quorumd_protocol quorumd_ledger quorumd_archive)
-target_link_libraries(quorumd_cli PRIVATE resolv)
+target_link_libraries(quorumd_cli PRIVATE resolv quorumd_etcd_messages)

@@ -41,6 +41,14 @@ class MockedTest(RecoveryTest):
         self.archiver()
         self.assertEqual(self.verified()["keys"], 1201)
 
+    def disturb_for(self, seconds, mock, response):
+        """The time counts from the first request."""
+        ends = []
+        def disturb(_):
+            ends.append(time.monotonic() + seconds)
+            return response if time.monotonic() < ends[0] else None
+        mock.disturb = disturb
+
     def uploads_begun(self):
         return [r for r in self.store.requests if r.method == "POST" and "uploads" in r.query]
 
@@ -94,6 +102,11 @@ class Requests(MockedTest):
             self.store.disturb = lambda _, body=body: Response(200, body)
             self.fails(UNAVAILABLE, "sends no listing")
 
+    def test_an_empty_variable_names_no_bucket(self):
+        self.place = "s3:///bucket"
+        self.fails(USAGE, "names no bucket")
+        self.assertEqual(self.store.requests, [])
+
     def test_a_wrong_clock_is_corrected_once(self):
         for self.store.ahead_s in (7200, -7200):
             self.store.requests.clear()
@@ -142,6 +155,8 @@ class Proxies(MockedTest):
         self.fails(UNAVAILABLE, "refuses the tunnel with status 407", HTTPS_PROXY=f"ann:wrong-secret@{self.address}")
         self.fails(UNAVAILABLE, "certificate", "--s3-endpoint", f"https://other.test:{self.store.server_port}")
         self.assertEqual(self.store.requests, [])
+        self.disturb_for(5, self.proxy, Response(503))
+        self.reaches_the_store()
         self.archiver()
         self.assertEqual(self.verified()["keys"], 1)
         self.assertEqual({r.method for r in self.proxy.requests}, {"CONNECT"})
@@ -181,6 +196,23 @@ class Credentials(MockedTest):
         os.environ["AWS_ROLE_ARN"] = "arn:aws:iam::1:role/archiver"
         self.fails(UNAVAILABLE, "cannot read the file", AWS_WEB_IDENTITY_TOKEN_FILE=self.roles.token)
         self.renews()
+
+    def test_throttling_by_sts_is_retried(self):
+        self.disturb_for(5, self.roles, Response(400, "<ErrorResponse><Error><Code>Throttling</Code></Error></ErrorResponse>"))
+        self.reaches_the_store(AWS_WEB_IDENTITY_TOKEN_FILE=str(self.token), AWS_ENDPOINT_URL_STS=self.roles.url,
+                               AWS_ROLE_ARN="arn:aws:iam::1:role/archiver")
+
+    def test_a_wrong_profile_does_not_sign_with_another_identity(self):
+        os.environ.update(AWS_CONTAINER_CREDENTIALS_FULL_URI=f"{self.roles.url}/container",
+                          AWS_CONTAINER_AUTHORIZATION_TOKEN=self.roles.token)
+        self.fails(USAGE, "the profile 'typo'", AWS_PROFILE="typo")
+        keys = ("aws_access_key_id = tester", "aws_secret_access_key = tester-secret")
+        for lines in ((), keys, (*keys, "source_profile = default"), ("credential_process = true",), ("credential_source = Environment",)):
+            self.set_profile("role_arn = arn:aws:iam::1:role/archiver", *lines)
+            self.fails(USAGE, "does not support role_arn")
+        self.assertEqual((self.store.requests, self.roles.requests), ([], []))
+        self.set_profile("[profile  empty]")
+        self.reaches_the_store(AWS_PROFILE="empty")
 
     def test_a_containers_endpoint(self):
         os.environ["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = f"{self.roles.url}/container"

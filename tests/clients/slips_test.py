@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import pty
+import re
 import subprocess
 import tarfile
 import unittest
@@ -144,6 +145,23 @@ class Archives(SlipTest):
             self.restored()
             old.write_bytes(whole)
 
+    def test_verify_names_the_times_that_a_lost_object_takes_along(self):
+        self.begin()
+        archiver = self.archiver("--snapshot-every", "5s")
+        eventually(lambda: self.q("put", "k", "v") and len(self.objects("*.seal")) > 1, 60)
+        self.caught_up()
+        archiver.terminate()
+        archiver.wait()
+        self.assertNotIn("cannot restore", self.archive("verify").stderr)
+        for old in (self.objects("*.snap.zst")[0], self.objects("*.log.zst")[1]):
+            aside = old.rename(self.c.file("aside"))
+            lost = re.search(r"cannot restore (\S+) to (\S+Z)", self.archive("verify").stderr).groups()
+            for time in lost:
+                self.assertNotEqual(self.archive("verify", "--to-time", time, check=False).returncode, 0)
+            aside.rename(old)
+            for time in lost:
+                self.verified("--to-time", time)
+
 
 class Secrets(SlipTest):
     def test_armor_is_read_and_no_message_has_the_secret_key(self):
@@ -162,6 +180,23 @@ class Secrets(SlipTest):
                      self.q("snapshot", "save", self.c.file("no"), "--encrypt-to", content, check=False)):
             self.assertEqual(said.returncode, USAGE)
             self.assertNotIn(secret[:30], said.stdout + said.stderr)
+
+    def test_a_secret_key_in_any_place_of_the_command_line_is_not_repeated(self):
+        self.begin()
+        self.q("snapshot", "save", self.c.file("saved"), "--encrypt-to", self.new_key("key"))
+        run([QUORUMD, "cert", "ca", "--dir", self.c.folder])
+        age = pathlib.Path(self.c.file("key")).read_text().split()[-1]
+        pem = pathlib.Path(self.c.file("ca.key")).read_text().strip()
+        status = ("snapshot", "status", self.c.file("saved"))
+        for key, parts in ((age, [age[16:30], age[-14:]]), (pem, [line[:14] for line in pem.splitlines()[1:-1] if len(line) > 13])):
+            for words in ((*status, "--identity", key), (*status, f"--identity={key}"), (*status, f"--identiy={key}"), (*status, key),
+                          ("snapshot", "status", key), ("archive", "verify", f"--from={key}"), ("archive", "verify", f"--format={key}")):
+                for form in ("text", "json"):
+                    said = run([QUORUMD, "-w", form, *words], check=False)
+                    self.assertIn("secret key", said.stderr)
+                    self.assertEqual([part for part in parts if part.lower() in (said.stdout + said.stderr).lower()], [])
+                    if form == "json":
+                        self.assertIn("error", json.loads(said.stderr))
 
     def test_no_file_gets_the_plain_text_of_an_encrypted_backup(self):
         self.begin()
@@ -182,18 +217,43 @@ class Secrets(SlipTest):
         self.assertFalse(writes_plain_text(QUORUMD, "archive", "verify", "--from", self.place, "--identity", key))
 
 
+class Settings(SlipTest):
+    def test_the_ca_does_not_revoke_itself(self):
+        self.begin()
+        cert = lambda *words: run([QUORUMD, "cert", *words, "--dir", self.c.folder], check=False).returncode
+        self.assertEqual((cert("ca"), cert("issue", "--user", "ann")), (0, 0))
+        self.assertEqual((cert("revoke", self.c.file("ca.crt")), os.path.exists(self.c.file("ca.crl"))), (USAGE, False))
+        self.assertEqual(cert("revoke", self.c.file("ann.crt")), 0)
+
+    def test_a_small_limit_of_a_link_needs_a_unit(self):
+        self.begin()
+        codes = [self.q("link", "limit", "s/", size, check=False).returncode for size in ("64", "1023", "1024", "64MiB", "default")]
+        self.assertEqual(codes, [USAGE, USAGE, 0, 0, 0])
+
+    def test_required_certificates_without_tls_get_a_warning(self):
+        self.begin()
+        for words in (("ca",), ("issue", "n1", "--host", self.c.ip)):
+            run([QUORUMD, "cert", *words, "--dir", self.c.folder])
+        files = [f"--set=tls.{key}={self.c.file(name)}" for key, name in (("ca", "ca.crt"), ("cert", "n1.crt"), ("key", "n1.key"))]
+        check = [QUORUMD, "check-config", self.c.file("n1.yaml"), *files, "--set=tls.client_certs=required"]
+        self.assertIn("no client port has TLS", run(check).stderr)
+        self.assertNotIn("no client port has TLS", run([*check, "--set=tls.clients=required"]).stderr)
+
+
 class Keys(SlipTest):
-    def at_terminal(self, typed, *words):
-        """Returns the exit code, and whether the command asked."""
+    def at_terminal(self, typed, *words, way=None):
+        """Returns the exit code, and whether the command asked. `self.shown` is then the terminal's text."""
         keyboard, terminal = pty.openpty()
         self.addCleanup(os.close, keyboard)
         os.write(keyboard, typed)
-        code = subprocess.call(self.words(*words), stdin=terminal, stderr=terminal, stdout=subprocess.DEVNULL)
+        code = subprocess.call([*(way or self.words()), *words], stdin=terminal, stderr=terminal, stdout=subprocess.DEVNULL,
+                               timeout=60)
         os.write(terminal, b"end\n")
         os.close(terminal)
         shown = b""
-        while b"end" not in shown:
+        while not shown.endswith(b"end\r\n"):
             shown += os.read(keyboard, 4096)
+        self.shown = shown.decode()
         return code, b"[y/N]" in shown
 
     def test_an_empty_variable_deletes_nothing_at_a_terminal_without_a_question(self):
@@ -209,6 +269,43 @@ class Keys(SlipTest):
         self.assertEqual((self.at_terminal(b"", "del", "", "--prefix", "--yes"), count()), ((0, False), 0))
         self.fill("/a/", 3)
         self.assertEqual(self.q("del", "", "--prefix", stdin="").stdout, "3\n")
+
+    def asks_before(self, words, has_happened):
+        self.assertEqual((self.at_terminal(b"n\n", *words), has_happened()), ((1, True), False))
+        self.assertEqual((self.at_terminal(b"y\n", *words), has_happened()), ((0, True), True))
+        self.assertEqual(self.at_terminal(b"", *words, "--yes"), (0, False))
+        self.q(*words)
+
+    def test_a_terminal_asks_before_it_grants_everything(self):
+        self.begin()
+        for role, key in (("a", ""), ("b", "/")):
+            self.q("role", "add", role)
+            self.asks_before(("role", "grant", role, "write", key, "--prefix"), lambda r=role: bool(self.q("role", "show", r).stdout))
+        self.assertEqual(self.at_terminal(b"", "role", "grant", "a", "read", "/a/", "--prefix"), (0, False))
+
+    def test_a_typed_transaction_asks_before_it_deletes_everything(self):
+        self.begin()
+        self.fill("/a", 3)
+        for text in (b'\ndel "" --prefix\n', b'value("x") = "y"\n\nget x\n\ndel / --prefix\n'):
+            self.assertEqual(self.at_terminal(text + b"\x04n\n", "txn"), (1, True))
+        self.assertEqual(self.at_terminal(b"\ndel /b --prefix\n\x04", "txn"), (0, False))
+        self.assertEqual(len(self.keys().splitlines()), 3)
+        self.assertEqual((self.at_terminal(b'\ndel "" --prefix\n\x04y\n', "txn"), self.keys()), ((0, True), ""))
+        self.assertEqual(self.at_terminal(b'\ndel "" --prefix\n\x04', "txn", "--yes"), (0, False))
+        self.q("txn", stdin='\ndel "" --prefix\n')
+
+    def test_a_mirror_asks_before_it_empties_the_target(self):
+        self.begin()
+        self.fill("new/", 3)
+        words = ("mirror", "--from", self.c.client(0), "--to", self.c.client(0), "--rename", "old/=new/", "--overwrite", "--until-equal")
+        self.assertEqual(self.at_terminal(b"n\n", *words, way=[QUORUMD]), (1, True))
+        self.assertIn("the target's 3 keys under 'new/'", self.shown)
+        self.assertEqual(len(self.keys().splitlines()), 3)
+        self.q("put", "old/k", "v")
+        self.assertEqual(self.at_terminal(b"", *words, way=[QUORUMD]), (0, False))
+        self.assertEqual(self.keys("--prefix", "new/"), "new/k\tv\n")
+        self.q("del", "old/k")
+        self.assertEqual((self.at_terminal(b"", *words, "--yes", way=[QUORUMD]), self.keys("--prefix", "new/")), ((0, False), ""))
 
     def test_an_undo_by_the_user_of_the_service_hinders_no_restore(self):
         self.begin()

@@ -18,6 +18,12 @@ std::string without_quotes(const std::string& value) {
   return is_quoted ? value.substr(1, value.size() - 2) : value;
 }
 
+/// Reads `[NAME]` or `[profile NAME]`.
+std::string profile_of_section(const std::string& line) {
+  const std::string inner(absl::StripAsciiWhitespace(line.substr(1, line.find(']') - 1)));
+  return without_quotes(std::string(absl::StripAsciiWhitespace(absl::StripPrefix(inner, "profile "))));
+}
+
 } // namespace
 
 aws_settings aws_settings::read() {
@@ -37,8 +43,8 @@ aws_settings aws_settings::read() {
 void aws_settings::add_profile(const std::string& text, const std::string& name) {
   for (bool is_chosen = false; const auto whole : absl::StrSplit(text, '\n')) {
     const std::string line(absl::StripAsciiWhitespace(absl::StripPrefix(whole, "\xef\xbb\xbf")));
-    if (line.starts_with('['))
-      is_chosen = line.starts_with('[' + name + ']') || line.starts_with("[profile " + name + ']');
+    if (line.starts_with('[')) is_chosen = profile_of_section(line) == name;
+    has_profile |= is_chosen;
     const std::size_t at = line.find('=');
     if (!is_chosen || at == std::string::npos) continue;
     const std::string key = absl::AsciiStrToLower(absl::StripAsciiWhitespace(line.substr(0, at)));
@@ -56,6 +62,10 @@ std::string aws_settings::variable(const std::string& name) const {
 std::string aws_settings::in_profile(const std::string& name) const {
   const auto found = profile.find(name);
   return found == profile.end() ? "" : found->second;
+}
+
+std::string aws_host(const std::string& service, const std::string& region) {
+  return service + '.' + region + (region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com");
 }
 
 std::string first_given(std::initializer_list<std::string> all) {

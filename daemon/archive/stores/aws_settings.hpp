@@ -10,6 +10,7 @@ namespace quorumd::archive {
 struct aws_settings {
   std::map<std::string, std::string> variables{};
   std::map<std::string, std::string> profile{};
+  bool has_profile = false; ///< a file has its section, which may be empty
 
   /// Reads the environment and the two files. A file that cannot be read counts as empty. Blocking.
   [[nodiscard]] static aws_settings read();
@@ -20,6 +21,9 @@ struct aws_settings {
   [[nodiscard]] std::string variable(const std::string& name) const;
   [[nodiscard]] std::string in_profile(const std::string& name) const;
 };
+
+/// The host of a service of AWS, such as `s3`, in a region.
+[[nodiscard]] std::string aws_host(const std::string& service, const std::string& region);
 
 /// The first text that is not empty.
 [[nodiscard]] std::string first_given(std::initializer_list<std::string> all);

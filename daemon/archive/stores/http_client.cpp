@@ -19,9 +19,12 @@ http_client::http_client(http_context with, http_route route, const std::shared_
     , network_(proxy_ ? *proxy_ : with.network, secure) {}
 
 failure http_client::failure_of(const boost::system::error_code& why) const {
+  std::optional<http_refusal> refusal;
+  if (const auto status = tunnel_status_of(why)) refusal = http_refusal{*status};
   return unavailable(coro::to_string(url().server) +
-                     (route_.proxy ? " through the proxy " + coro::to_string(route_.proxy->server) : "") + ": " +
-                     why.message());
+                         (route_.proxy ? " through the proxy " + coro::to_string(route_.proxy->server) : "") + ": " +
+                         why.message(),
+                     refusal);
 }
 
 coro::task<result<http_response>> http_client::exchange(http_request request) {

@@ -17,7 +17,17 @@ class tunnel_refusals final : public boost::system::error_category {
   }
 };
 
+const tunnel_refusals& tunnel_category() {
+  static const tunnel_refusals category;
+  return category;
+}
+
 } // namespace
+
+std::optional<unsigned> tunnel_status_of(const boost::system::error_code& why) {
+  if (why.category() != tunnel_category()) return std::nullopt;
+  return static_cast<unsigned>(why.value());
+}
 
 http_headers proxy_network::proxy_headers() const {
   if (proxy_.user_info.empty()) return {};
@@ -33,8 +43,8 @@ proxy_network::connect(coro::loop& owner, coro::endpoint to, coro::duration time
   tunnel.headers["host"] = tunnel.target;
   const auto answer = co_await exchange_on(&owner, dialed->get(), std::move(tunnel), timeout);
   if (!answer) co_return answer.error();
-  static const tunnel_refusals refusals;
-  if (answer->status / 100 != 2) co_return boost::system::error_code(static_cast<int>(answer->status), refusals);
+  if (answer->status / 100 != 2)
+    co_return boost::system::error_code(static_cast<int>(answer->status), tunnel_category());
   co_return dialed;
 }
 

@@ -3,7 +3,12 @@
 #include "daemon/archive/stores/http_exchange.hpp"
 #include "daemon/archive/stores/http_url.hpp"
 
+#include <optional>
+
 namespace quorumd::archive {
+
+/// The HTTP status with which the proxy has refused a tunnel; nothing for any other error.
+[[nodiscard]] std::optional<unsigned> tunnel_status_of(const boost::system::error_code& why);
 
 /// Dials through an HTTP proxy. A connection for TLS becomes a tunnel to the server. A plain one ends at the proxy, so
 /// its requests need proxy_headers() and a whole URL as their target.

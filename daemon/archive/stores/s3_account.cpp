@@ -26,7 +26,7 @@ result<http_headers> encryption_headers(const aws_settings& settings) {
 
 result<s3_location> locate_s3(const std::string& url, const s3_options& given, const aws_settings& settings) {
   const std::vector<std::string> path = absl::StrSplit(absl::StripPrefix(url, "s3://"), '/', absl::SkipEmpty());
-  if (path.empty() || percent_encoded(path.front()) != path.front())
+  if (path.empty() || url.starts_with("s3:///") || percent_encoded(path.front()) != path.front())
     return misused(url + " names no bucket. Expected s3://BUCKET/PREFIX");
   const std::string& bucket = path.front();
   s3_location at;
@@ -35,7 +35,7 @@ result<s3_location> locate_s3(const std::string& url, const s3_options& given, c
                            settings.in_profile("region"), "us-east-1"});
   const std::string custom = first_given({given.endpoint, settings.variable("AWS_ENDPOINT_URL_S3"),
                                           settings.variable("AWS_ENDPOINT_URL"), settings.in_profile("endpoint_url")});
-  auto endpoint = parse_http_url(first_given({custom, "s3." + at.region + ".amazonaws.com"}), coro::scheme::tls);
+  auto endpoint = parse_http_url(first_given({custom, aws_host("s3", at.region)}), coro::scheme::tls);
   if (!endpoint || endpoint->path != "/" || !endpoint->user_info.empty() || !is_one_word(at.region))
     return misused("the S3 endpoint must be https://HOST[:PORT] or http://HOST[:PORT], and the region one word");
 

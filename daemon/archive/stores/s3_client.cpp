@@ -49,6 +49,10 @@ coro::task<result<http_response>> s3_client::call(s3_request r) {
 
 s3_client::attempt s3_client::unanswered(const failure& why) const {
   if (why.is != failure::kind::unavailable) return {why, s3_fault::permanent};
+  if (why.refusal) {
+    const s3_fault fault = fault_of(why.refusal->status, why.refusal->code);
+    if (fault == s3_fault::transient || fault == s3_fault::throttled) return {why, fault, why.refusal->retry_after};
+  }
   return {why, has_answered_ ? s3_fault::transient : s3_fault::unreachable};
 }
 

@@ -1,5 +1,7 @@
+#include "config/exit_codes.hpp"
 #include "daemon/cli/accounts/account_calls.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/confirmation.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/permission_text.hpp"
@@ -69,6 +71,10 @@ int run_grant_permission(const invocation& in) {
     remark("this covers " + shown(key + "…") + " too, whatever follows; a prefix that ends with / covers one folder");
   const std::string& role = in.argument(1);
   const kv::permission what{.type = *type, .key = range->key, .range_end = range->end};
+  if (is_unspecific_range(range->key, range->end) && should_ask(in) &&
+      declines("KEY names nothing in particular, as after an empty variable. Let role " + shown(role) + " " +
+               in.argument(2) + " " + range_text(what) + "?"))
+    return config::exit_code::absent;
   const std::string said = "Role " + shown(role) + " may " + in.argument(2) + " " + range_text(what);
   return run_client(in, [&](command_context& s) {
     return change_accounts(&s, {kv::grant_permission{role, what}}, said);
@@ -121,11 +127,13 @@ command_spec role_command() {
                         {.name = "KEY", .optional = true}},
           .options = {{"prefix", "", option_kind::flag, "every key that begins with KEY; '' is every key"},
                       {"range-end", "END", option_kind::text, "every key from KEY up to, and without, END"},
-                      {"from-key", "", option_kind::flag, "every key from KEY on"}},
+                      {"from-key", "", option_kind::flag, "every key from KEY on"},
+                      yes_option()},
           .details = "grant gives a role a permission for a key or a range, and replaces one of exactly this range.\n"
                      "revoke NAME KEY takes the permission of exactly this range. Users have the permissions of all\n"
                      "of their roles together. Three roles are ready-made: root may do everything, quorumd:backup may\n"
-                     "save snapshots, and quorumd:monitor may see hashes and who watches a key.",
+                     "save snapshots, and quorumd:monitor may see hashes and who watches a key.\n"
+                     "At a terminal, grant asks first if the KEY of a range is empty or has only slashes.",
           .examples = {"quorumd role add reader", "quorumd role grant reader read app/ --prefix",
                        "quorumd role show reader", "quorumd role revoke reader app/ --prefix"},
           .run = run_role};

@@ -182,7 +182,8 @@ command_spec archive_command() {
                   {"s3-cacert", "FILE", option_kind::text, "the store's CA; default: AWS_CA_BUNDLE, or the system's"}},
       .details = "  run            store snapshots, and the log of all groups in between, until a signal ends it\n"
                  "  status         list the times that can be restored\n"
-                 "  verify         restore in memory and compare hashes; without --to-time, also read every object\n"
+                 "  verify         restore in memory and compare hashes; without --to-time, also read every object,\n"
+                 "                 and name the gaps between the times that can be restored\n"
                  "  restore FILE   write a snapshot of the cluster, or with --keyspace of one keyspace\n"
                  "\n"
                  "Only 'run' needs the cluster. Credentials for S3 come from AWS_ACCESS_KEY_ID and\n"

@@ -115,6 +115,18 @@ void tell_of_objects(const archive::checked_objects& others) {
     remark(counted(others.unopened, "older object") + " could not be checked, such as " + others.first_unopened);
 }
 
+void tell_of_gaps(const archive_place::history& h) {
+  constexpr std::size_t shown_max = 10;
+  const std::vector<archive::time_range> gaps = h.chains.gaps();
+  if (gaps.empty()) return;
+  std::string times;
+  for (std::size_t i = 0; i != std::min(gaps.size(), shown_max); ++i)
+    times += (i == 0 ? "" : ", ") + coro::utc_text(gaps[i].from_ms) + " to " + coro::utc_text(gaps[i].until_ms);
+  if (gaps.size() > shown_max) times += ", and " + counted(gaps.size() - shown_max, "later gap");
+  remark("history " + h.folder.name() + " cannot restore " + times +
+         ". Objects are lost, unless no archiver ran then or a removal of expired objects is unfinished");
+}
+
 int write_restored(const invocation& in, storage::file_system& files, std::unique_ptr<new_file> file,
                    archive::restored& state) {
   const auto written = [&, bar = stage_bar(), total = static_cast<double>(state.bytes() + 1)]() mutable {
@@ -201,6 +213,7 @@ coro::task<int> restore_archive(const invocation* in, std::vector<archive_place:
     auto checked = co_await check_objects(&all, &*state, &how->identities);
     if (!checked) co_return complain(error_of(checked.error()));
     tell_of_objects(others.emplace(std::move(*checked)));
+    for (const archive_place::history& h : all) tell_of_gaps(h);
   }
   int code = writes ? write_restored(*in, files, std::move(*file), *state) : config::exit_code::ok;
   if (code == config::exit_code::ok) code = print(restored_text(*state, (*from)->folder.name(), others, in->json()));

@@ -243,7 +243,7 @@ command_spec charter_command() {
       .summary = "make, show and approve the charter of a HotStuff cluster",
       .arguments = {{.name = "key|new|check|show|next|approve|withdraw|evidence"},
                     {.name = "NAME|FILE", .optional = true}},
-      .options = {{"data-dir", "DIR", option_kind::text, "key: the member's data directory"},
+      .options = {{"data-dir", "DIR", option_kind::name, "key: the member's data directory"},
                   {"name", "NAME", option_kind::text, "key: the member's name"},
                   {"peer", "HOST:PORT", option_kind::text, "key: where the other members reach it"},
                   {"writes", "PREFIX", option_kind::text, "key: keys that it may write; may be repeated", true},

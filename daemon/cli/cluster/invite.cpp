@@ -77,7 +77,7 @@ command_spec invite_command() {
           .arguments = {{"NAME"}},
           .options = {{"host", "HOST", option_kind::text,
                        "a DNS name or an IP address of the new member; may be repeated", true},
-                      {"dir", "DIR", option_kind::text, "the folder with ca.crt and ca.key; default: here"},
+                      {"dir", "DIR", option_kind::name, "the folder with ca.crt and ca.key; default: here"},
                       {"valid", "1h", option_kind::duration, "how long the token works"},
                       {"days", "N", option_kind::positive, "how long the certificate is valid; default: 365"}},
           .details =

@@ -43,7 +43,7 @@ const std::array<option_spec, 15> globals{{
      .also = "endpoints"},
     {"socket", "PATH", option_kind::text, "ask a node on this machine through its admin socket"},
     {"keyspace", "NAME", option_kind::text, "work in this keyspace; or QUORUMD_KEYSPACE"},
-    {"context", "NAME", option_kind::text, "take these options from ~/.config/quorumd/client.yaml"},
+    {"context", "NAME", option_kind::name, "take these options from ~/.config/quorumd/client.yaml"},
     {"cacert", "FILE", option_kind::text, "use TLS, and trust the CAs in this file"},
     {"cert", "FILE", option_kind::text, "use TLS, and show the nodes this certificate"},
     {"key", "FILE", option_kind::text, "the private key of --cert"},
@@ -273,6 +273,9 @@ class parser {
       out.remarks_.push_back(without_effect(*o));
       return {};
     }
+    if (o->kind == option_kind::name && text.empty())
+      return in_command(*command_, "--" + std::string(o->name) + " is empty, as after an unset variable. Expected " +
+                                       std::string(o->value));
     auto& values = out.options_[std::string(o->name)];
     if (!values.empty() && !o->repeated) return in_command(*command_, "--" + std::string(o->name) + " is given twice");
     values.push_back(o->kind == option_kind::choice ? absl::AsciiStrToLower(text) : std::move(text));

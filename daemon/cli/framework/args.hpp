@@ -16,6 +16,7 @@ namespace quorumd::cli {
 enum class option_kind : std::uint8_t {
   flag,     ///< takes no value
   text,     ///< any text
+  name,     ///< any text but the empty one, with which an unset variable would choose another place or person
   count,    ///< a whole number from 0
   positive, ///< a whole number from 1
   duration, ///< a duration such as `5s`

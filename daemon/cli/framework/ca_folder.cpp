@@ -149,6 +149,11 @@ result<void> ca_folder::revoke(const std::string& path, std::uint64_t days) cons
   if (list.has_error()) return list.error();
   const auto named = first_in(path);
   if (named.has_error()) return named.error();
+  const auto own = first_in(file("ca.crt"));
+  if (own.has_error()) return own.error();
+  if (named->key_fingerprint == own->key_fingerprint)
+    return usage(path + " is the CA's own certificate, and revoking it would shut out every member and user. Name a "
+                        "certificate that the CA has issued, or rotate the CA: see docs/operating/security.md");
   std::vector<std::string> paths{path};
   std::error_code unread;
   for (const auto& entry : std::filesystem::directory_iterator(file("renewed"), unread)) {

@@ -2,6 +2,7 @@
 
 #include "config/exit_codes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/redaction.hpp"
 #include "daemon/phrases/plain_line.hpp"
 #include "daemon/telemetry/logging.hpp"
 
@@ -62,13 +63,14 @@ bool speaks_json() {
 }
 
 void write_message(std::string line) {
+  line = without_secret_keys(line);
   if (!line.ends_with('\n')) line += '\n';
   std::fwrite(line.data(), 1, line.size(), stderr);
   std::fflush(stderr);
 }
 
 void complain(std::string_view message) {
-  if (messages_are_logged) return telemetry::critical("start_failed", "{error}", message);
+  if (messages_are_logged) return telemetry::critical("start_failed", "{error}", without_secret_keys(message));
   if (!messages_are_json) return write_message("quorumd: " + phrases::plain_line(message));
   write_message(json_writer().begin_object().text("error", message).end_object().take());
 }
@@ -86,7 +88,7 @@ int complain(const error& e) {
 }
 
 void remark(std::string_view message) {
-  if (messages_are_logged) return telemetry::warn("start_note", "{detail}", message);
+  if (messages_are_logged) return telemetry::warn("start_note", "{detail}", without_secret_keys(message));
   if (!messages_are_json) return write_message("quorumd: note: " + phrases::plain_line(message));
   write_message(json_writer().begin_object().text("note", message).end_object().take());
 }

@@ -28,7 +28,7 @@ void complain(std::string_view message);
 [[nodiscard]] int complain(const error& e);
 /// Prints a note to standard error, or as JSON {"note": …}.
 void remark(std::string_view message);
-/// Writes a complete line to standard error.
+/// Writes a complete line to standard error. Like every message, it loses the secret keys that it quotes.
 void write_message(std::string line);
 
 /// The width of the terminal; empty if standard output is not a terminal.

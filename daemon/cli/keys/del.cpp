@@ -1,6 +1,7 @@
 #include "config/exit_codes.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/confirmation.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
@@ -53,10 +54,9 @@ coro::task<std::optional<int>> confirm_deletion(command_context* s, const del_op
   if (found != nullptr && found->count == 0) co_return std::nullopt;
   // A user may have the right to delete keys, but not to count them.
   const std::string keys = found != nullptr ? counted(found->count, "key") : "all these keys";
-  if (says_yes("KEY names nothing in particular, as after an empty variable. Delete " + keys + "?"))
-    co_return std::nullopt;
-  remark("nothing was changed");
-  co_return config::exit_code::absent;
+  if (declines("KEY names nothing in particular, as after an empty variable. Delete " + keys + "?"))
+    co_return config::exit_code::absent;
+  co_return std::nullopt;
 }
 
 coro::task<int> del(command_context* s, const del_options* o) {
@@ -92,10 +92,9 @@ coro::task<int> del(command_context* s, const del_options* o) {
 int run_del(const invocation& in) {
   auto range = key_range_of(in);
   if (range.has_error()) return complain(range.error());
-  // An empty variable leaves no key, or only the slashes around it.
-  const bool may_be_slip = !range->single() && in.argument(0).find_first_not_of('/') == std::string::npos;
+  const bool may_be_slip = is_unspecific_range(range->key, range->range_end);
   const del_options o{std::move(*range), in.has("prev-kv"), in.has("hex") ? spelling::hex : spelling::escaped,
-                      retry_of(in), may_be_slip && !in.has("yes") && can_ask()};
+                      retry_of(in), may_be_slip && should_ask(in)};
   if (in.has("hex") && (!o.prev_kv || in.json()))
     return complain(usage("del: --hex only works with --prev-kv and text output"));
   if (in.has("dry-run") && (o.prev_kv || in.has("retry")))
@@ -113,7 +112,7 @@ command_spec del_command() {
               {{"prev-kv", "", option_kind::flag, "also print the deleted pairs as key<TAB>value lines"},
                {"hex", "", option_kind::flag, "print every byte of them as \\xHH"},
                retry_option(),
-               {"yes", "", option_kind::flag, "do not ask"},
+               yes_option(),
                {"dry-run", "", option_kind::flag, "print how many keys it would delete, but delete none"}}),
           .details = "Prints the number of deleted keys. Exits with 1 if a single key did not exist. At a\n"
                      "terminal, it asks before it deletes a range whose KEY is empty or has only slashes.",

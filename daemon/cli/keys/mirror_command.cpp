@@ -2,10 +2,12 @@
 #include "coro/asio_network.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/confirmation.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/target.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/keys/mirror_question.hpp"
 #include "daemon/mirror/mirror.hpp"
 #include "wire/tls/client_network.hpp"
 
@@ -92,6 +94,8 @@ std::string standing_text(const mirror::standing& s, bool json) {
 
 int carry_out(const mirror::plan& p, const invocation& in) {
   try {
+    const auto question = p.overwrite && should_ask(in) ? overwrite_question(p) : std::nullopt;
+    if (question && declines(*question)) return config::exit_code::absent;
     return print(standing_text(in.has("status") ? mirror::status(p) : mirror::run(p), in.json()));
   } catch (const mirror::failure& why) {
     return complain(error(config::exit_code::unavailable, std::string("mirror: ") + why.what()));
@@ -153,6 +157,7 @@ command_spec mirror_command() {
                        "when both are equal, copy the leases and end all mirrors of this copy"},
                       {"overwrite", "", option_kind::flag,
                        "compare all keys first, and replace or delete those of the target"},
+                      yes_option(),
                       {"from-cacert", "FILE", option_kind::text, "--cacert for the source"},
                       {"from-cert", "FILE", option_kind::text, "--cert for the source"},
                       {"from-key", "FILE", option_kind::text, "--key for the source"},
@@ -162,6 +167,7 @@ command_spec mirror_command() {
               "The mirror copies one revision, and then moves the changes in transactions. Each sets a checkpoint\n"
               "below quorumd-mirror/ in the target. So a mirror can be killed, and any other one continues there.\n"
               "After --until-equal has ended the mirrors, only --overwrite writes to the copy again.\n"
+              "At a terminal, --overwrite asks first if the source is empty.\n"
               "\n"
               "The copy has its own revisions, and neither history nor users. A snapshot keeps those.",
           .examples = {"quorumd mirror --from http://old:2379 --to http://new:2379",

@@ -1,11 +1,15 @@
+#include "config/exit_codes.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/confirmation.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
 #include "daemon/cli/keys/txn_text.hpp"
 
 #include <unistd.h>
+
+#include <algorithm>
 
 namespace quorumd::cli {
 namespace {
@@ -101,6 +105,11 @@ coro::task<int> txn(command_context* s, const parsed_txn* t, bool hex, again ret
   co_return print(out);
 }
 
+bool deletes_unspecific_range(const kv::operation& o) {
+  const auto* const d = std::get_if<kv::delete_range>(&o.what);
+  return d != nullptr && is_unspecific_range(d->key, d->range_end);
+}
+
 int run_txn(const invocation& in) {
   const bool hex = in.has("hex");
   if (hex && in.json())
@@ -110,6 +119,11 @@ int run_txn(const invocation& in) {
     remark("type compares, an empty line, operations, an empty line, operations otherwise; end with Ctrl-D");
   const auto parsed = read_txn(read_input_piece);
   if (parsed.has_error()) return complain(error(parsed.error().exit_code(), "txn: " + parsed.error().message()));
+  const bool may_be_slip = std::ranges::any_of(parsed->what.success, deletes_unspecific_range) ||
+                           std::ranges::any_of(parsed->what.failure, deletes_unspecific_range);
+  if (may_be_slip && should_ask(in) &&
+      declines("A 'del' names nothing in particular, and may delete every key. Run the transaction?"))
+    return config::exit_code::absent;
   return run_client(in, [&](command_context& s) { return txn(&s, &*parsed, hex, retry_of(in)); });
 }
 
@@ -119,7 +133,9 @@ command_spec txn_command() {
   return {
       .name = "txn",
       .summary = "run operations atomically if conditions hold",
-      .options = {{"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"}, retry_option()},
+      .options = {{"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"},
+                  retry_option(),
+                  yes_option()},
       .details =
           "Reads etcdctl's text form from standard input: lines of compares, an empty line, the operations to\n"
           "run if all compares hold, an empty line, the operations to run otherwise.\n"
@@ -132,7 +148,8 @@ command_spec txn_command() {
           "quotes\n"
           "none. Quotes inside a word are ordinary characters.\n"
           "\n"
-          "Prints SUCCESS or FAILURE, then the result of each operation.",
+          "Prints SUCCESS or FAILURE, then the result of each operation. At a terminal, it asks before it\n"
+          "deletes a range whose K is empty or has only slashes.",
       .examples = {"printf 'create(\"lock\") = \"0\"\\n\\nput lock me\\n\\nget lock\\n' | quorumd txn",
                    "quorumd txn --output json < swap.txn"},
       .run = run_txn};

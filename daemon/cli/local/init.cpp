@@ -120,7 +120,7 @@ command_spec init_command() {
       .arguments = {{.name = "NAME=HOST", .repeated = true}},
       .options = {{"name", "CLUSTER", option_kind::text, "the cluster's name, which no other cluster should have"},
                   {"tls", "", option_kind::flag, "also make a CA and the members' certificates, and require TLS"},
-                  {"dir", "D", option_kind::text, "the folder for the files; the current one without it"}},
+                  {"dir", "D", option_kind::name, "the folder for the files; the current one without it"}},
       .details =
           "Writes D/NAME.yaml for each member, checks it, and prints what to copy where. HOST is the address that\n"
           "the other machines use. Members use port 2380 and clients port 2379. HOST:PORT gives the members another\n"

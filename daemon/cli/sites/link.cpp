@@ -245,6 +245,9 @@ int run_limit(const invocation& in) {
   if (bytes.value_or(0) == 0 && in.argument(2) != "default")
     return complain(
         usage("link limit: expected a size above 0, such as 64MiB, or 'default', got " + shown(in.argument(2))));
+  if (bytes && *bytes < 1024 && is_bare_number(in.argument(2)))
+    return complain(usage("link limit: " + shown(in.argument(2)) +
+                          " means bytes, and would stop the link. Add a unit, as in " + in.argument(2) + "MiB"));
   return run_client(in, [&](command_context& s) { return limit_copy(&s, in.argument(1), bytes); });
 }
 
@@ -294,7 +297,7 @@ command_spec link_command() {
                    "allow: keys of the centre that the site copies; may be repeated", true},
                   {"writes", "PREFIX", option_kind::text, "allow: keys whose source is the site; may be repeated",
                    true},
-                  {"dir", "DIR", option_kind::text, "allow: the folder of a CA, which issues the site's certificate"},
+                  {"dir", "DIR", option_kind::name, "allow: the folder of a CA, which issues the site's certificate"},
                   {"force", "", option_kind::flag,
                    "reset: also replace keys that are no copy yet; accept: allow an unknown prefix"}},
       .details = "status shows each prefix with its mode and age, at a site or at the centre. An age with ~ rests on\n"

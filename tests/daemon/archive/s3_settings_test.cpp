@@ -41,6 +41,14 @@ TEST_CASE("an endpoint gives the host and the root of a bucket") {
     CHECK(located("s3://b", {.endpoint = bad}) == "refused");
 }
 
+TEST_CASE("the regions of China have a domain of their own") {
+  const aws_settings s{texts{{"AWS_WEB_IDENTITY_TOKEN_FILE", "f"}, {"AWS_ROLE_ARN", "r"}}};
+  const s3_location at = locate_s3("s3://b", {.region = "cn-north-1"}, s).value();
+  CHECK(at.route.url.host() == "b.s3.cn-north-1.amazonaws.com.cn");
+  CHECK(std::get<from_web_identity>(choose_credentials(s, at).value()).sts.url.host() ==
+        "sts.cn-north-1.amazonaws.com.cn");
+}
+
 TEST_CASE("the scheme chooses the proxy, and lower case comes first") {
   const texts both{{"HTTPS_PROXY", "upper:1"}, {"https_proxy", "http://u:p@lower:2/"}, {"HTTP_PROXY", "plain"}};
   CHECK(proxy_for("https://a.test", both) == "lower:2");
@@ -75,6 +83,8 @@ TEST_CASE("each source of credentials overrides the ones before it") {
   s.profile.insert({{"web_identity_token_file", "f"}, {"role_arn", "r"}});
   CHECK(std::get<from_web_identity>(choice_by(s).value()).sts.url.host() == "sts.eu-west-1.amazonaws.com");
   s.profile.insert({{"aws_access_key_id", "a"}, {"aws_secret_access_key", "b"}});
+  CHECK(std::holds_alternative<from_web_identity>(choice_by(s).value())); // keys do not replace the profile's role
+  s.profile.erase("role_arn");
   CHECK(std::holds_alternative<from_profile>(choice_by(s).value()));
   s.variables.insert({{"AWS_ACCESS_KEY_ID", "c"}, {"AWS_SECRET_ACCESS_KEY", "d"}});
   CHECK(std::get<from_variables>(choice_by(s).value()).keys.id == "c");

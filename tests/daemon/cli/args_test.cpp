@@ -70,6 +70,16 @@ TEST_CASE("the end of options") {
   CHECK(understood({"put", "k", "--", "--help"}).argument(1) == "--help");
 }
 
+// Only the parser runs, so a fault here cannot write to a path such as /ca.key.
+TEST_CASE("an empty value is refused where it would choose another place or person") {
+  for (const words& w : std::vector<words>{{"--context", "", "del", "/a/", "--prefix"},
+                                           {"cert", "ca", "--dir", ""},
+                                           {"cert", "issue", "a", "--user", ""},
+                                           {"init", "n1=a", "--tls", "--dir", ""}})
+    CHECK(mistake(w).find(" is empty") != std::string::npos);
+  CHECK(mistake({"get", "k", "--cacert", "", "--user", ""}) == "no mistake");
+}
+
 // Repeated options keep all their values, in order.
 TEST_CASE("repeated options") {
   const invocation in = understood({"check-config", "f", "--set", "a=1", "--set", "b=2,3"});

@@ -16,6 +16,12 @@ failure lack_of_credentials() {
       "~/.aws/credentials). For the role of an EC2 instance, set QUORUMD_S3_INSTANCE_PROFILE=true");
 }
 
+failure unsupported_in_profile(const std::string& what) {
+  return misused("quorumd does not support " + what +
+                 ". Use a second profile with: credential_process = aws configure export-credentials --profile "
+                 "NAME --format process");
+}
+
 result<credential_choice> choose_instance(const aws_settings& settings) {
   if (absl::AsciiStrToLower(settings.variable("AWS_EC2_METADATA_DISABLED")) == "true")
     return misused("QUORUMD_S3_INSTANCE_PROFILE and AWS_EC2_METADATA_DISABLED exclude each other");
@@ -33,7 +39,7 @@ result<credential_choice> choose_web_identity(const aws_settings& settings, cons
   if (role.empty()) return misused("a web identity token needs a role. Set AWS_ROLE_ARN, or role_arn in the profile");
   const auto url =
       parse_http_url(first_given({settings.variable("AWS_ENDPOINT_URL_STS"), settings.variable("AWS_ENDPOINT_URL"),
-                                  settings.in_profile("endpoint_url"), "sts." + store.region + ".amazonaws.com"}),
+                                  settings.in_profile("endpoint_url"), aws_host("sts", store.region)}),
                      coro::scheme::tls);
   if (!url) return misused("AWS_ENDPOINT_URL_STS must be https://HOST[:PORT] or http://HOST[:PORT]");
   const auto proxy = choose_proxy(url->server, settings);
@@ -71,17 +77,26 @@ result<credential_choice> choose_credentials(const aws_settings& settings, const
   if (const auto keys = credentials_in_variables(settings)) return credential_choice(from_variables{*keys});
   if (!(settings.variable("AWS_ACCESS_KEY_ID") + settings.variable("AWS_SECRET_ACCESS_KEY")).empty())
     return lack_of_credentials();
+
+  const std::string profile = first_given({settings.variable("AWS_PROFILE"), "default"});
+  if (profile != "default" && !settings.has_profile)
+    return misused(
+        "AWS_PROFILE names the profile '" + profile + "', but no readable file has it. Check the name, " +
+        "AWS_CONFIG_FILE (default: ~/.aws/config) and AWS_SHARED_CREDENTIALS_FILE (default: ~/.aws/credentials)");
+  const std::string token_file =
+      first_given({settings.variable("AWS_WEB_IDENTITY_TOKEN_FILE"), settings.in_profile("web_identity_token_file")});
+  if (!settings.in_profile("role_arn").empty()) {
+    if (!settings.in_profile("source_profile").empty()) return unsupported_in_profile("role_arn with source_profile");
+    if (token_file.empty()) return unsupported_in_profile("role_arn without a web identity token");
+    return choose_web_identity(settings, store, token_file);
+  }
   if (credentials_in_profile(settings)) return credential_choice(from_profile{});
   if (!(settings.in_profile("aws_access_key_id") + settings.in_profile("aws_secret_access_key")).empty())
     return lack_of_credentials();
 
   for (const char* const unsupported : {"source_profile", "credential_source", "sso_session", "sso_start_url"})
     if (!settings.in_profile(unsupported).empty() && settings.in_profile("credential_process").empty())
-      return misused(std::string("quorumd does not support ") + unsupported +
-                     ". Use a second profile with: credential_process = aws configure export-credentials --profile "
-                     "NAME --format process");
-  const std::string token_file =
-      first_given({settings.variable("AWS_WEB_IDENTITY_TOKEN_FILE"), settings.in_profile("web_identity_token_file")});
+      return unsupported_in_profile(unsupported);
   if (!token_file.empty()) return choose_web_identity(settings, store, token_file);
   if (const std::string command = settings.in_profile("credential_process"); !command.empty())
     return credential_choice(from_process{command});

@@ -14,8 +14,9 @@ constexpr const char* sts_name = "STS";
 constexpr const char* container_name = "the container's credential endpoint";
 constexpr const char* metadata_name = "the instance metadata service";
 
-failure no_credentials_from(const char* service, const std::string& why) {
-  return unavailable(std::string("no credentials from ") + service + ": " + why);
+failure no_credentials_from(const char* service, const std::string& why,
+                            std::optional<http_refusal> refusal = std::nullopt) {
+  return unavailable(std::string("no credentials from ") + service + ": " + why, std::move(refusal));
 }
 
 /// Renewals are rare, so the server would close an idle connection before the next one.
@@ -26,8 +27,10 @@ coro::task<result<http_response>> exchange_and_close(http_client* server, http_r
 
 /// The body of a refusal may have secrets in any form, so an error shows only the status.
 result<std::string> body_from(const char* service, const result<http_response>& answer) {
-  if (!answer) return no_credentials_from(service, answer.error().text);
-  if (answer->status != 200) return no_credentials_from(service, "status " + std::to_string(answer->status));
+  if (!answer) return no_credentials_from(service, answer.error().text, answer.error().refusal);
+  if (answer->status != 200)
+    return no_credentials_from(service, "status " + std::to_string(answer->status),
+                               http_refusal{answer->status, "", answer->retry_after});
   return answer->body;
 }
 
@@ -54,7 +57,8 @@ coro::task<result<s3_credentials>> web_identity_role::get() {
   const auto answer = co_await exchange_and_close(sts_.get(), r);
   if (answer && answer->status != 200)
     if (const aws_error error = aws_error::in(*answer, *token); !error.code.empty())
-      co_return no_credentials_from(sts_name, error.text);
+      co_return no_credentials_from(sts_name, error.text,
+                                    http_refusal{answer->status, error.code, answer->retry_after});
   co_return credentials_from(sts_name, answer, credentials_of_sts);
 }
 
