@@ -34,11 +34,6 @@ result<> policy_guard::admit(const precedent& before, std::string cluster_name) 
   std::ranges::sort(own_->recipients);
   own_->recipients.erase(std::unique(own_->recipients.begin(), own_->recipients.end()), own_->recipients.end());
   if (before.recorded) return follow(*before.recorded);
-  // The objects only hint at the retention, because removals may have failed.
-  if (options_.keep && *options_.keep < (before.kept - std::chrono::hours(1)) / 2 && !options_.shortens_retention)
-    return refusal("the archive has restore points of " + age_text(kept) +
-                   ", and --keep would remove those older than " + age_text(*options_.keep) +
-                   ". Leave --keep out, or add --shorten-retention");
   if (!before.is_encrypted || !options_.recipients.empty() || options_.drops_recipients) return {};
   return refusal("the archive is encrypted, and this archiver would write plain text into it. Add --encrypt-to, or "
                  "end the encryption with --drop-recipients");
