@@ -40,7 +40,8 @@ void put_through_all(cluster& c, const std::string& key, milliseconds at_most, s
 TEST_CASE("network: a leader that is cut off from all others") {
   networks net(3);
   if (!net.made()) return;
-  cluster c("namespace_symmetric", {.hosts = net.hosts()});
+  // Each repair delivers late heartbeats, and two measured timeouts would then outlast the wait for a leader.
+  cluster c("namespace_symmetric", {.set = {"raft.patience_max=2s"}, .hosts = net.hosts()});
   c.start_all();
   c.wait_all_healthy();
   const auto words = make_words(6000);
