@@ -43,12 +43,12 @@ class Template(unittest.TestCase):
         self.assertIn(reason, done.stderr, setting)
         self.assertNotEqual(done.returncode, 0)
 
-    def parent(self, *aliases):
+    def parent(self, *aliases, name="db"):
         """A chart that names its objects after the release, and has quorumd under each alias."""
-        parent = self.folder / "shop"
+        parent = self.folder / name
         shutil.copytree(CHART, parent / "charts/quorumd")
         dependencies = [{"name": "quorumd", "version": "*", "alias": alias, "condition": f"{alias}.enabled"} for alias in aliases]
-        (parent / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": dependencies}))
+        (parent / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": name, "version": "1.0.0", "dependencies": dependencies}))
         (parent / "templates").mkdir()
         for kind in ("Service", "ConfigMap", "ServiceAccount", "PodDisruptionBudget", "NetworkPolicy", "ServiceMonitor"):
             (parent / f"templates/{kind}.yaml").write_text(json.dumps({"apiVersion": "v1", "kind": kind, "metadata": {"name": "db"}}))
@@ -75,7 +75,9 @@ class Template(unittest.TestCase):
     def test_mistakes_are_refused(self):
         user = "auth.secret=s,auth.users[0].name=app,auth.users[0].readwrite[0]=/app/,auth.users"
         for setting, reason in (("autoJoin=true", "needs tls.secret"), ("auth.users[0].name=a", "needs auth.secret"),
-                                ("replicas=16", "at most 15"), ("replicas=three", "replicas"), ("image.pullPolicy=always", "pullPolicy"),
+                                ("replicas=16", "at most 15"), ("replicas=three", "replicas"), ("replicas=null", "replicas"),
+                                ("networkPolicy.enabled=true,networkPolicy.clients=null", "needs a list"),
+                                ("image.pullPolicy=always", "pullPolicy"),
                                 ("serviceAccount.annotations.a=b", "needs serviceAccount.create"),
                                 (f"{user}[0].read[0]=/app/", "a prefix twice"), (f"{user}[1].name=app", "app twice"),
                                 (f"{user}[0].read[0]=7", "in quotes"), (f"{user}[0].name=7", "name 7 in quotes"),
@@ -97,6 +99,11 @@ class Template(unittest.TestCase):
         objects = self.render({"quorumd": EVERY_OBJECT | {"enabled": True}, "global": {"a": 1}}, self.parent("quorumd"))
         self.assertEqual(objects["Service", "db-quorumd"]["spec"]["selector"], MEMBERS)
         self.assertEqual(objects["StatefulSet", "db"]["spec"]["serviceName"], "db-members")
+
+    def test_a_subchart_keeps_its_service_if_the_release_is_not_named_after_the_parent(self):
+        parent = self.parent("quorumd", name="shop")
+        shutil.rmtree(parent / "templates")
+        self.assertEqual(self.render({}, parent)["Service", "db"]["spec"]["selector"], MEMBERS)
 
     def test_two_subcharts_with_names_are_two_clusters(self):
         objects = self.render({name: EVERY_OBJECT | {"name": name} for name in ("locks", "state")}, self.parent("locks", "state"))

@@ -158,9 +158,12 @@ class Chart(unittest.TestCase):
         self.serves(3)
         self.upgrade("--set replicas=4")
         self.serves(4)
-        self.sh("helm rollback db; kubectl delete pvc data-db-3")
+        self.admin("member remove db-3")
+        self.sh("helm rollback db")
         self.serves(3)
         self.assertEqual(self.pod_ids(), pods)
+        self.refuses_upgrade("replicas=4", "kubectl delete pvc data-db-3")
+        self.sh("kubectl delete pvc data-db-3")
 
         self.lose_volumes("db-1")
         self.serves(3)
@@ -216,16 +219,14 @@ class Chart(unittest.TestCase):
         self.serves(1)
         self.upgrade()
         self.serves(3)
-        self.sh("helm rollback db; kubectl delete pvc data-db-1 data-db-2")
-        self.serves(1)
-
-        self.upgrade()  # revision 4
+        self.refuses("helm rollback db", "quorumd member remove db-1 db-2")
+        self.sh("helm rollback db 2")
         self.serves(3)
         for words in ("user add root:unknown-to-the-hook", "auth enable"):
             self.admin(words)
         self.client += " --user root:unknown-to-the-hook"
-        self.refuses("helm rollback db", "or name the running revision")
-        self.sh("helm rollback db 4")
+        self.refuses("helm rollback db 1", "or name the running revision")
+        self.sh("helm rollback db 2")
         self.refuses_upgrade("replicas=1", "quorumd member remove db-1")
 
         self.upgrade("--set replicas=1 --no-hooks")
@@ -238,6 +239,34 @@ class Chart(unittest.TestCase):
             soon(lambda n=n: self.node.get(f"pod db-{n}")["status"]["containerStatuses"][0]["lastState"]["terminated"]["exitCode"] == 70)
         self.sh("helm rollback db 1")
         self.serves(1)
+
+    def test_a_faulty_upgrade_can_be_undone(self):
+        self.secure()
+        self.install(SECURE + "autoJoin: true")
+        self.serves(3)
+        for repair in ("helm rollback db", f"helm upgrade db {CHART} -f db.yaml"):
+            self.sh(f"helm upgrade db {CHART} --set image.tag=typo,image.pullPolicy=Never")  # without db.yaml
+            soon(lambda: self.node.get("pod db-2")["spec"]["containers"][0]["image"].endswith("typo"))
+            self.sh(repair)
+            self.serves(3)
+
+        self.upgrade("--set replicas=0")
+        soon(lambda: not self.pod_ids())
+        self.refuses_upgrade("replicas=1", "may be no majority")
+        self.upgrade()
+        self.serves(3)
+
+    def test_without_auto_join_a_lost_member_holds_upgrades_back_until_it_has_left(self):
+        self.install(PLAIN)
+        self.serves(3)
+        self.lose_volumes("db-0")
+        soon(lambda: self.node.get("statefulset db")["status"]["readyReplicas"] == 2)
+        self.refuses_upgrade("podLabels.a=b", "db-0 is down, so the restart of db-2")
+        self.sh("kubectl exec db-1 -- quorumd member replace db-0 --no-wait")
+        self.serves(3)
+        self.admin("member remove db-2")
+        self.upgrade("--set replicas=2,podLabels.a=b")
+        self.serves(2)
 
     def test_auto_join_needs_an_upgrade_that_can_end(self):
         self.secure()
@@ -281,7 +310,7 @@ class Chart(unittest.TestCase):
 
     def test_a_subchart_keeps_its_names_or_leaves_the_service_to_its_parent(self):
         values = "quorumd:" + ("\n" + PLAIN + "replicas: 1").replace("\n", "\n  ")
-        self.node.write("shop/Chart.yaml", {"apiVersion": "v2", "name": "shop", "version": "1.0.0"})
+        self.node.write("shop/Chart.yaml", {"apiVersion": "v2", "name": "db", "version": "1.0.0"})
         self.sh(f"mkdir shop/charts; cp -r {self.released_chart()} shop/charts/quorumd")
         self.install(values, chart="shop")
         self.serves(1)
@@ -289,6 +318,7 @@ class Chart(unittest.TestCase):
         self.sh(f"rm -r shop/charts/quorumd; cp -r {CHART} shop/charts; helm upgrade db shop -f db.yaml")
         self.serves(1)
         self.assertEqual(self.objects(), objects)
+        self.refuses("helm upgrade db shop -f db.yaml --set quorumd.name=other", "Keep name=db")
 
         self.sh("helm uninstall db --wait --cascade foreground; kubectl wait --for=delete statefulset/db --timeout 5m")
         self.node.write("shop/templates/service.yaml", {

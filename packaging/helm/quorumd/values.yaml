@@ -1,7 +1,7 @@
 # docs/getting-started/helm.md shows how to use these values.
 
 # The name of the StatefulSet and the service. Choose it at the first installation. By default it is the release's name,
-# and a subchart's service is RELEASE-quorumd.
+# but a subchart's service is RELEASE-quorumd if the release is named after the parent chart.
 name: ""
 
 image:
@@ -13,7 +13,7 @@ image:
 replicas: 3
 # New replicas join, and a member with a lost volume replaces itself. It needs tls.secret.
 autoJoin: false
-# Hooks refuse an upgrade that would delete a member's pod or never end, and remove the members that a rollback drops.
+# Refuse an upgrade or a rollback that would delete a member's pod, cost the majority, or never end.
 checkMembers: true
 
 # The quota becomes two thirds of the memory limit, at most 2GiB.

@@ -1,7 +1,12 @@
 #!/bin/sh
 # Runs before Helm changes a release, and fails if the change would cost the majority or could never end.
-# EVENT is upgrade or rollback. NAME, DOMAIN, REPLICAS and AUTO_JOIN describe the release after the change. /etc/running
-# has its configuration before the change. The variables QUORUMD_* name the TLS files.
+# It changes nothing: a rollback may lead to a revision that was itself refused, or that cannot be applied.
+#
+# EVENT is upgrade or rollback. NAME, DOMAIN and REPLICAS describe the release after the change. /etc/running has its
+# configuration before the change. The variables QUORUMD_* name the TLS files. Only an upgrade has these:
+#   AUTO_JOIN, HAD_AUTO_JOIN   true if the pods have cluster.auto_join after the change, and before it
+#   RESTARTS                   true if the pods restart although one is not ready
+#   OLD_CLAIMS                 the ordinals of new pods whose claims exist already
 
 refuse() {
   echo "refused: $1"
@@ -59,9 +64,15 @@ check_listed_members() {
     if [ -n "$(role_of "$i")" ]; then set -- "$@" "$NAME-$i"; fi
   done
   [ $# -gt 0 ] || return 0
-  # An upgrade may only have forgotten a value. A rollback names the state that it wants.
-  if [ "$EVENT" = rollback ] && [ "$REPLICAS" -lt "$pods" ] && as_root "$contact" member remove --yes "$@"; then return; fi
   refuse "replicas=$REPLICAS would delete the pods of members. First run: kubectl exec $NAME-0 -- quorumd member remove $*"
+}
+
+check_old_claims() {
+  for i in ${OLD_CLAIMS:-}; do
+    [ -n "$(role_of "$i")" ] ||
+      refuse "$NAME-$i is no member, but has a claim. If it has left, run: kubectl delete pvc data-$NAME-$i. If the running \
+pods have lost their volumes, that claim may have the only copy of the data"
+  done
 }
 
 # Without a valid password there is no list. A majority that serves without the leaving pods is evidence enough.
@@ -76,6 +87,17 @@ check_serving_pods() {
   done
 }
 
+# A rolling update begins with the last pod, even if another one is down.
+check_first_restart() {
+  is_healthy $((pods - 1)) || return 0
+  for i in $(ordinals 0 "$pods"); do
+    if ! is_healthy "$i" && [ $((2 * (serving - 1))) -le "$pods" ]; then
+      refuse "$NAME-$i is down, so the restart of $NAME-$((pods - 1)) would stop the cluster. Repair $NAME-$i first. If this \
+upgrade is the repair, add --no-hooks"
+    fi
+  done
+}
+
 # A rolling update waits for each pod. An empty pod waits for a leader with autoJoin, unless the cluster expects it.
 check_waiting_pods() {
   [ "$healthy" != " " ] || return 0 # this change may be the one that brings the majority back
@@ -83,7 +105,7 @@ check_waiting_pods() {
     if [ "$i" -ge "$pods" ]; then
       [ -n "$(role_of "$i")" ] ||
         refuse "the running members cannot admit $NAME-$i. Set autoJoin in an upgrade of its own, then raise replicas"
-    elif [ "$AUTO_JOIN" = true ] && ! is_healthy "$i" && [ "$(role_of "$i")" != learner ]; then
+    elif [ "${AUTO_JOIN:-}" = true ] && ! is_healthy "$i" && [ "$(role_of "$i")" != learner ]; then
       refuse "$NAME-$i is down, so the upgrade would stand still. If it has lost its volume, first run in another pod: \
 quorumd member replace $NAME-$i --no-wait. Otherwise set autoJoin when it runs again"
     fi
@@ -93,15 +115,22 @@ quorumd member replace $NAME-$i --no-wait. Otherwise set autoJoin when it runs a
 running=$(cat /etc/running/* 2>/dev/null) || true
 pods=0
 while contains "$running" " $NAME-$pods: "; do pods=$((pods + 1)); done
-had_auto_join=false
+had_auto_join=${HAD_AUTO_JOIN:-false}
 if contains "$running" "auto_join: true"; then had_auto_join=true; fi
 [ "$pods" -gt 0 ] || exit 0 # the first installation
 
-healthy=" " members=
+healthy=" " serving=0 members=
 for i in $(ordinals 0 "$pods"); do
   ask "$i" health >/dev/null || continue
-  healthy="$healthy$i "
-  if [ -z "$members" ] && members=$(as_root "$i" member list); then contact=$i; fi
+  healthy="$healthy$i " serving=$((serving + 1))
+  [ -n "$members" ] || members=$(as_root "$i" member list) || true
 done
-[ $had_auto_join = true ] || check_waiting_pods
-if [ -n "$members" ]; then check_listed_members; else check_serving_pods; fi
+[ "$had_auto_join" = true ] || check_waiting_pods
+if [ -n "$members" ]; then
+  check_listed_members
+  check_old_claims
+else
+  check_serving_pods
+fi
+# Pods that leave have been removed, so they do not count.
+if [ "${RESTARTS:-}" = true ] && [ "$REPLICAS" -ge "$pods" ]; then check_first_restart; fi

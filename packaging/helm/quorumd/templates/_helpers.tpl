@@ -8,10 +8,14 @@ that came after 0.7.0. Under 'helm template', every run is an installation, and 
 {{ .Values.name | default .Release.Name }}
 {{- end }}
 
-{{/* The name of the other objects. A parent chart may give the release's name to its own. A running service keeps its name. */}}
+{{/*
+The name of the other objects. A parent from 'helm create' gives the release's name to its own objects if that contains
+the parent's name. A running service keeps its name.
+*/}}
 {{- define "quorumd.objectName" -}}
 {{- $selector := lookup "v1" "Service" .Release.Namespace .Release.Name | dig "spec" "selector" dict }}
-{{- if or .Values.name (not (contains "/charts/" .Template.BasePath)) (eq (get $selector "app.kubernetes.io/name") "quorumd") }}
+{{- $isTaken := and (contains "/charts/" .Template.BasePath) (contains (splitList "/" .Template.BasePath | first) .Release.Name) }}
+{{- if or .Values.name (not $isTaken) (eq (get $selector "app.kubernetes.io/name") "quorumd") }}
 {{- include "quorumd.name" . }}
 {{- else }}
 {{- printf "%s-%s" .Release.Name .Chart.Name | lower | trunc 63 | trimSuffix "-" }}
@@ -72,6 +76,17 @@ tls:
 {{/* "true" if this text of quorumd.yaml has cluster.auto_join, and otherwise empty. */}}
 {{- define "quorumd.joins" -}}
 {{ if fromYaml . | dig "cluster" "auto_join" false | toString | eq "true" }}true{{ end }}
+{{- end }}
+
+{{/* It changes with each value that restarts the pods. */}}
+{{- define "quorumd.checksum" -}}
+{{ omit .Values "replicas" "serviceMonitor" "service" "networkPolicy" "checkMembers" | toJson | print .Chart.Version | sha256sum }}
+{{- end }}
+
+{{/* "true" if the claim of a pod exists, and otherwise empty. It takes a list of the root and the ordinal. */}}
+{{- define "quorumd.hasClaim" -}}
+{{- $root := first . }}
+{{- if lookup "v1" "PersistentVolumeClaim" $root.Release.Namespace (printf "data-%s-%d" (include "quorumd.name" $root) (last .)) }}true{{ end }}
 {{- end }}
 
 {{/* The fields that the members' pods share with the pod of the member check. */}}

@@ -5,11 +5,32 @@
 {{- $config := include "quorumd.config" . }}
 {{- $joins := include "quorumd.joins" $config }}
 
-{{- /* An upgrade needs no check if it is known that it neither lowers replicas nor turns autoJoin on. */}}
-{{- $events := list "rollback" "upgrade" }}
-{{- $replicas := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 }}
+{{- $wanted := int .Values.replicas }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $replicas := dig "spec" "replicas" 0 $running | int }}
+
+{{- /* Without pods, only the claims tell of the members. The half of a cluster is no majority. */}}
+{{- if and (not $replicas) (include "quorumd.hasClaim" (list . (sub (mul 2 $wanted) 1))) }}
+{{- fail (printf "the claim data-%s-%d exists, so replicas=%d may be no majority of the members. Raise replicas, or delete the claims of removed members" $name (sub (mul 2 $wanted) 1) $wanted) }}
+{{- end }}
+
+{{- /* A faulty upgrade may have taken autoJoin out of the ConfigMap, while most pods still have it. */}}
 {{- $joined := lookup "v1" "ConfigMap" .Release.Namespace $objectName | dig "data" "quorumd.yaml" "" | include "quorumd.joins" }}
-{{- if and $replicas (le (int $replicas) (int .Values.replicas)) (or $joined (not $joins)) }}
+{{- if and $replicas (lookup "v1" "Pod" .Release.Namespace (printf "%s-0" $name) | dig "metadata" "annotations" "quorumd/auto-join" "") }}
+{{- $joined = "true" }}
+{{- end }}
+{{- $restartsBesideFailure := and (lt (dig "status" "readyReplicas" 0 $running | int) $replicas)
+      (ne (dig "spec" "template" "metadata" "annotations" "checksum/config" "" $running) (include "quorumd.checksum" .)) }}
+{{- $oldClaims := list }}
+{{- range untilStep $replicas (ternary 0 $wanted (eq $replicas 0)) 1 }}
+{{- if include "quorumd.hasClaim" (list $ .) }}
+{{- $oldClaims = append $oldClaims . }}
+{{- end }}
+{{- end }}
+
+{{- /* An upgrade needs no check if it is known to be harmless. */}}
+{{- $events := list "rollback" "upgrade" }}
+{{- if and $replicas (le $replicas $wanted) (or $joined (not $joins)) (not $restartsBesideFailure) (not $oldClaims) }}
 {{- $events = list "rollback" }}
 {{- end }}
 
@@ -83,7 +104,12 @@ spec:
             - {name: NAME, value: {{ quote $name }}}
             - {name: DOMAIN, value: {{ include "quorumd.domain" . | quote }}}
             - {name: REPLICAS, value: {{ int .Values.replicas | quote }}}
+            {{- if eq $event "upgrade" }}{{/* a later rollback would meet other pods */}}
             - {name: AUTO_JOIN, value: {{ $joins | default "false" | quote }}}
+            - {name: HAD_AUTO_JOIN, value: {{ $joined | default "false" | quote }}}
+            - {name: RESTARTS, value: {{ quote $restartsBesideFailure }}}
+            - {name: OLD_CLAIMS, value: {{ join " " $oldClaims | quote }}}
+            {{- end }}
           volumeMounts:
             - {name: config, mountPath: /etc/running}
             {{- if .Values.tls.secret }}

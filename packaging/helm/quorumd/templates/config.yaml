@@ -9,9 +9,8 @@ data:
   tasks.sh: |
     {{- .Files.Get "files/tasks.sh" | trim | nindent 4 }}
   {{- /* Only a release that begins as one replica with autoJoin may bootstrap. Any other has lost its volume. */}}
-  {{- $isNew := and .Release.IsInstall (not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" (include "quorumd.name" .)))) }}
   {{- $wasNew := lookup "v1" "ConfigMap" .Release.Namespace $objectName | dig "data" "bootstrap.sh" "" }}
-  {{- if and (include "quorumd.joins" $config) (eq (int .Values.replicas) 1) (or $isNew $wasNew) }}
+  {{- if and (include "quorumd.joins" $config) (eq (int .Values.replicas) 1) (or .Release.IsInstall $wasNew) }}
   bootstrap.sh: |
     . /etc/quorumd/tasks.sh
     bootstrap {{- include "quorumd.words" (list (fromYaml $config).node.data_dir) }}

@@ -13,8 +13,8 @@
 {{- fail "a cluster has at most 15 members" }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-  {{- if and (not $.Values.autoJoin) .spec.replicas (ne (int .spec.replicas) (int $.Values.replicas)) }}
-    {{- fail "a change of replicas needs autoJoin. Set it in an upgrade of its own, and change replicas when that has ended" }}
+  {{- if and (not $.Values.autoJoin) .spec.replicas (lt (int .spec.replicas) (int $.Values.replicas)) }}
+    {{- fail "a further replica needs autoJoin. Set it in an upgrade of its own, and raise replicas when that has ended" }}
   {{- end }}
   {{- /* A rolling update waits for the new pods, and these wait for a leader that has autoJoin. */}}
   {{- if and (lt (int .spec.replicas) (int $.Values.replicas)) (dig "metadata" "annotations" "quorumd/auto-join" "" .spec.template) }}
@@ -27,17 +27,17 @@
     {{- end }}
   {{- end }}
 {{- else }}
-  {{- if and .Release.IsUpgrade (not (contains "/charts/" .Template.BasePath)) }}
+  {{- if .Release.IsUpgrade }}
     {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
-      {{- if eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name }}
+      {{- $isOwn := or (not (contains "/charts/" $.Template.BasePath)) (eq (dig "metadata" "annotations" "quorumd/chart" "" .) $.Chart.Name) }}
+      {{- if and $isOwn (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name) }}
         {{- fail (printf "another name would begin an empty cluster. Keep name=%s" .metadata.name) }}
       {{- end }}
     {{- end }}
   {{- end }}
 {{- end }}
 {{- $annotations := dict "kubectl.kubernetes.io/default-container" "quorumd" }}
-{{- $podValues := omit .Values "replicas" "serviceMonitor" "service" "networkPolicy" "checkMembers" }}
-{{- $_ := set $annotations "checksum/config" (toJson $podValues | print .Chart.Version | sha256sum) }}
+{{- $_ := set $annotations "checksum/config" (include "quorumd.checksum" .) }}
 {{- if $joins }}
 {{- $_ := set $annotations "quorumd/auto-join" "true" }}
 {{- end -}}
@@ -50,7 +50,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: {{ $name }}, labels: {{ $labels }}}
+metadata: {name: {{ $name }}, labels: {{ $labels }}, annotations: {quorumd/chart: {{ quote .Chart.Name }}}}
 spec:
   serviceName: {{ $name }}-members
   replicas: {{ .Values.replicas }}

@@ -1,7 +1,7 @@
 {{- if (.Values.networkPolicy).enabled }}
 {{- $labels := include "quorumd.labels" . }}
-{{- $clients := dig "clients" (list (dict "podSelector" dict)) .Values.networkPolicy }}
-{{- $metrics := dig "metrics" (list (dict "namespaceSelector" dict)) .Values.networkPolicy -}}
+{{- $clients := required "networkPolicy.clients needs a list; [] admits nobody" .Values.networkPolicy.clients }}
+{{- $metrics := required "networkPolicy.metrics needs a list; [] admits nobody" .Values.networkPolicy.metrics -}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: {{ include "quorumd.objectName" . }}, labels: {{ $labels }}}
