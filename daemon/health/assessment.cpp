@@ -81,7 +81,8 @@ std::string verdict_of(status_rows rows, std::string_view asked) {
   if (worst.how == severity::stops)
     return "unavailable: " + worst.title + ". " + worst.text + (worst.advice.empty() ? "" : " " + worst.advice);
   const std::string others = all.size() == 1 ? "" : ", and " + phrases::counted(all.size() - 1, "further problem");
-  return "degraded: " + worst.title + others + ". " + (worst.advice.empty() ? worst.text : worst.advice) +
+  const bool text_has_remedy = worst.advice.empty() || is(worst, code::change_waits);
+  return "degraded: " + worst.title + others + ". " + (text_has_remedy ? worst.text : worst.advice) +
          " The cluster now " + survives;
 }
 

@@ -113,6 +113,16 @@ std::vector<condition> conditions_of_member(const client::status_row& r) {
   return all;
 }
 
+condition failing_disk(const std::string& member, std::string text) {
+  return {.code = name_of(code::disk_failing),
+          .how = severity::threatens,
+          .member = member,
+          .title = "The disk of " + escaped_text(member) + " fails",
+          .text = std::move(text),
+          .advice = "Repair the volume or replace the member before you stop another one.",
+          .commands = {"journalctl -k -n 50"}};
+}
+
 std::string why_unready(const client::status_row& own) {
   for (const condition& c : conditions_of_member(own))
     if (kind_of(c).fails_readiness) return c.title + ". " + c.text;

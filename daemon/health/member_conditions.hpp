@@ -10,6 +10,8 @@ namespace quorumd::health {
 
 /// The conditions that one member's row shows without the others' rows, including those that its features report.
 [[nodiscard]] std::vector<condition> conditions_of_member(const client::status_row& r);
+/// `text` says how the disk fails.
+[[nodiscard]] condition failing_disk(const std::string& member, std::string text);
 /// Why the member fails a readiness probe even if it can serve a read; empty if it does not.
 [[nodiscard]] std::string why_unready(const client::status_row& own);
 

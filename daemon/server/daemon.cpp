@@ -519,7 +519,8 @@ class server final : private node::process_reports {
   reloader reloader_{settings_, reread_, security_, jwt_, site_, audit_};
   storage::posix_files files_{storage::posix_files::owner::directory};
   waiting_node waiting_{clock_};
-  disk_probe disk_probe_{settings_.node.name, settings_.node.data_dir.string(), clock_};
+  /// The data directory itself would outlast a detached or emptied volume.
+  disk_probe disk_probe_{settings_.node.name, (settings_.node.data_dir / "wal").string(), clock_};
   routes_file routes_file_{files_, settings_.node.data_dir.string(), *routes_};
   log_observer observer_{node_options_of(settings_).self.members,
                          node_options_of(settings_).group.initial,

@@ -1,6 +1,6 @@
 #include "daemon/server/disk_probe.hpp"
 
-#include "daemon/phrases/phrases.hpp"
+#include "daemon/health/member_conditions.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -45,13 +45,8 @@ coro::task<void> disk_probe::run(coro::loop* l, health::board* failures, std::fu
 }
 
 health::condition disk_probe::failure(int error) const {
-  return {.code = name_of(health::code::disk_failing),
-          .how = health::severity::threatens,
-          .member = member_,
-          .title = "The disk of " + phrases::escaped_text(member_) + " fails",
-          .text = "It cannot sync its data directory: " + std::generic_category().message(error) + ".",
-          .advice = "Repair the volume or replace the member before you stop another one.",
-          .commands = {"journalctl -k -n 50"}};
+  return health::failing_disk(
+      member_, "It cannot sync the directory of its log: " + std::generic_category().message(error) + ".");
 }
 
 coro::duration disk_probe::wait() const {

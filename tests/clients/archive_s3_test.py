@@ -159,6 +159,7 @@ class S3(RecoveryTest):
         relay, _ = self.archiver_behind_relay("--timeout", "1s")
         relay.full = True
         self.q("put", "a", "v")
+        self.says("copying the log fails")
         self.says("status 507")
         self.says("The last good time")
         relay.full = False

@@ -115,7 +115,9 @@ class Load(Case):
         self.fill("%d", 4000, "--keyspace t3", size=1000)
         for command in ("status", "alarm list"):
             eventually(lambda command=command: "1 full keyspace: t3" in self.admin(command).stderr)
-        self.assertIn("1 full keyspace: see", self.c.cli(0, "status").stderr)
+        to_strangers = self.c.cli(0, "status").stderr
+        self.assertIn("A keyspace is full", to_strangers)
+        self.assertNotIn("t3", to_strangers)
         own = self.metrics(0, "--unix-socket", self.c.file("n1.sock"))
         self.assertEqual((own['quorumd_tenant_full{of="t3"}'], own['quorumd_tenant_keys{of="t0"}']), (1, 10))
         self.assertEqual([sum("tenant_bytes" in name for name in m) for m in (own, self.metrics())], [11, 0])

@@ -77,8 +77,11 @@ class Members(Case):
 
     def test_an_idle_member_that_has_lost_its_directory_is_not_counted_on(self) -> None:
         c = self.use(Cluster("conditions", settings=STEADY))
+        eventually(lambda: c.cli(0, "status", "--check"))
+        time.sleep(2)  # the log's seal is written
         data = pathlib.Path(c.file("n3"))
         data.rename(c.file("moved"))
+        data.mkdir()  # as a volume leaves its mount point
         self.assertEqual(raised("disk_failing", at_socket(c, 0))["subject"], "n3")
         self.assertIn("cannot lose a voter", c.cli(0, "status").stderr)
         self.assertRegex(page(c.client(2), "/readyz"), "503 .*disk of n3 fails")
@@ -89,6 +92,17 @@ class Members(Case):
         c = self.use(Cluster("conditions"))
         for i in range(3):
             self.assertIn("serves its clients at", at_socket(c, 0)("member", "update", f"n{i + 1}={c.client(i)}", check=False).stderr)
+
+    def test_a_failing_disk_counts_as_faulty_weight_everywhere(self) -> None:
+        c = self.started()
+        lost = c.members[3]
+        time.sleep(2)  # the log's seal is written
+        moved = lost.data.rename(lost.data.with_name("moved"))
+        for m in (c.members[0], lost):
+            self.assertEqual(raised("disk_failing", m.cli)["subject"], lost.name)
+            self.assertIn("survives no further faulty weight", m.cli("status").stderr)
+        moved.rename(lost.data)
+        cleared("disk_failing", c.members[0].cli)
 
     def test_a_vote_that_waits_for_the_disk_fails_the_probe(self) -> None:
         c = self.started()

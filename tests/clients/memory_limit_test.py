@@ -137,7 +137,7 @@ class MemoryLimit(unittest.TestCase):
                 c = crowd.enter_context(contextlib.closing(Limited("memory", 1, STEADY)))
                 if comes_first:
                     c.gather(crowd)
-                c.admin("import", "-", stdin="".join(f"k{n}\t{'v' * 1000}\n" for n in range(33_000)))
+                c.admin("import", "-", stdin="".join(f"k{n}\t{'v' * 1000}\n" for n in range(36_000)))
                 if not comes_first:
                     c.gather(crowd)
                 c.admin("put", "beside", "1")

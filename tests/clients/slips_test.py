@@ -74,6 +74,21 @@ class Archives(SlipTest):
             record.unlink()
         self.assertIn("plain text", self.refused())
 
+    def test_a_refused_archiver_is_a_condition(self):
+        self.begin()
+        self.archive_once("--keep", "30d")
+        self.assertIn("--shorten-retention", self.refused("--keep", "7d"))
+        eventually(lambda: "archive_failing" in self.q("status", "-w", "json").stdout)
+
+    def test_neither_a_history_nor_a_key_is_written_over(self):
+        self.begin()
+        self.archive_once("--encrypt-to", self.new_key("key"))
+        key = self.c.file("key")
+        self.assertEqual(self.archive("restore", key, "--identity", key, "--force", check=False).returncode, USAGE)
+        self.verified("--identity", key)
+        self.place = str(self.objects("head")[0].parent)
+        self.assertIn("one history of an archive", self.refused())
+
     def test_the_encryption_ends_only_by_an_option(self):
         self.begin()
         old, new = self.new_key("old"), self.new_key("new")

@@ -44,6 +44,7 @@ std::string log_follower::failure_to_report() const {
 }
 
 action log_follower::step(result<answer> outcome) {
+  if (refusal_) return act::finish{*refusal_};
   const result<> usable = outcome ? take_time(*outcome) : outcome.error();
   if (usable) return take(std::move(*outcome));
   cluster_failed_ = cluster_failed_ || is_asking_;
@@ -122,9 +123,10 @@ action log_follower::search(answer a) {
 }
 
 action log_follower::attach(const history_search& done) {
-  if (!context_.guard.has_admitted())
-    if (auto admitted = context_.guard.admit(done.before(), done.cluster_name()); !admitted)
-      return act::finish{std::move(admitted)};
+  if (context_.guard.has_admitted())
+    context_.guard.follow_cluster(done.cluster_name());
+  else if (auto admitted = context_.guard.admit(done.before(), done.cluster_name()); !admitted)
+    return report_refusal(admitted.error());
   const attachment& at = done.found();
   reporter& reports = context_.reports;
   if (context_.current)
@@ -135,6 +137,13 @@ action log_follower::attach(const history_search& done) {
   if (!at.has_log) reports.say("a HotStuff cluster is archived by snapshots alone");
   context_.current = std::make_shared<branch>(at, hash_of_keys(context_.options.recipients));
   return begin_pass();
+}
+
+/// Without this last request, the cluster would never hear of an archiver that is refused at every start.
+action log_follower::report_refusal(failure why) {
+  store_failure_ = "the archiver has ended: " + why.text;
+  refusal_ = std::move(why);
+  return await(state_, act::ask{});
 }
 
 action log_follower::begin_pass() {

@@ -55,6 +55,7 @@ class log_follower {
   [[nodiscard]] action attach_if_needed();
   [[nodiscard]] action search(answer a);
   [[nodiscard]] action attach(const history_search& done);
+  [[nodiscard]] action report_refusal(failure why);
   [[nodiscard]] action begin_pass();
   [[nodiscard]] action gather();
   [[nodiscard]] action take_entries(member_reply r);
@@ -80,6 +81,7 @@ class log_follower {
   bool cluster_failed_ = false; ///< in this round
   std::string store_failure_;   ///< from the last round that the cluster has served
   std::string reported_failure_;
+  std::optional<failure> refusal_; ///< by the policy; the action in flight is the last
   int refusals_ = 0;
   bool is_stopping_ = false;
   bool is_last_round_ = false;

@@ -39,6 +39,11 @@ result<> policy_guard::admit(const precedent& before, std::string cluster_name) 
                  "end the encryption with --drop-recipients");
 }
 
+void policy_guard::follow_cluster(std::string name) {
+  QUORUMD_INVARIANT(own_.has_value(), "an archiver is admitted first");
+  own_->cluster_name = std::move(name);
+}
+
 result<> policy_guard::compare(const std::optional<policy>& recorded) {
   QUORUMD_INVARIANT(own_.has_value(), "an archiver is admitted first");
   const result<> followed = recorded ? follow(*recorded) : result<>();

@@ -29,6 +29,8 @@ class policy_guard {
   /// Comes before the archiver stores anything. It must end after a failure here or in compare().
   [[nodiscard]] result<> admit(const precedent& before, std::string cluster_name);
   [[nodiscard]] bool has_admitted() const { return own_.has_value(); }
+  /// The endpoints may come to belong to another cluster, whose history must not bear the first one's name.
+  void follow_cluster(std::string name);
   /// Takes the record in the archiver's history, which another archiver may have changed.
   [[nodiscard]] result<> compare(const std::optional<policy>& recorded);
   void record_stored();

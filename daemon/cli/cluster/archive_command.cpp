@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
+#include <filesystem>
 #include <unistd.h>
 
 namespace quorumd::cli {
@@ -133,8 +134,15 @@ std::string archive_misuse(const invocation& in, const std::string& action) {
     for (const std::string& option : options)
       if (in.has(option) && actions.find(action) == std::string::npos)
         return "--" + option + " only works with archive " + actions;
+  std::error_code absent;
+  if (action == "run" &&
+      std::filesystem::is_regular_file(std::filesystem::path(in.text("to")) / archive::head_name, absent))
+    return shown(in.text("to")) + " is one history of an archive. Name the folder above it";
   if (action != "restore") return in.argument_count() == 1 ? "" : "only 'archive restore' takes a file";
   if (in.argument_count() == 1 || is_stream(in.argument(1))) return "name a file for the snapshot";
+  for (const std::string& identity : in.all("identity"))
+    if (std::filesystem::equivalent(identity, in.argument(1), absent))
+      return shown(in.argument(1)) + " holds the secret key. Name another file for the snapshot";
   const bool exists = !in.has("force") && ::access(in.argument(1).c_str(), F_OK) == 0;
   return exists ? shown(in.argument(1)) + " exists already. Choose another name, or use --force" : "";
 }

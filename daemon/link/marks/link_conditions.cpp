@@ -83,7 +83,8 @@ void add_site_conditions(std::vector<health::condition>& all, const client::link
                           .how = severity::threatens,
                           .title = "The link of a site has stopped",
                           .text = "These sites wait for an operator",
-                          .advice = "Do what 'quorumd link status' says."});
+                          .advice = "Do what 'quorumd link status' says, or forget a site that has ended its link with "
+                                    "'quorumd del quorumd-link/report/SITE'."});
   silent.append_to(all, {.code = name_of(code::site_silent),
                          .title = "A site is cut off",
                          .text = "these sites are silent or cut off",

@@ -43,6 +43,15 @@ void status_collector::learn_time(std::uint64_t own_ms, coro::time_point now) {
   begin(now);
 }
 
+/// A distant member gets the time that it needs. One that hangs must not use up a client's time limit.
+std::chrono::milliseconds status_collector::answer_timeout() const {
+  constexpr std::chrono::milliseconds least(500);
+  constexpr std::chrono::milliseconds most(2000);
+  coro::duration slowest{};
+  for (const auto& [id, time] : answer_times_) slowest = std::max(slowest, time);
+  return std::clamp(std::chrono::ceil<std::chrono::milliseconds>(slowest * 3 / 2), least, most);
+}
+
 /// Begins a round for everybody who waits.
 void status_collector::begin(coro::time_point now) {
   for (status_receiver& r : waiting_) asking_.push_back(std::move(r));
@@ -52,10 +61,12 @@ void status_collector::begin(coro::time_point now) {
   collection& c = open_;
   c.id = next_id_++;
   c.began = now;
-  const std::chrono::milliseconds timeout = seams_.source.answer_timeout();
-  c.deadline = now + timeout;
   const roster& members = seams_.source.listed();
-  clocks_.forget_if([&](node_id id) { return !members.records.contains(id) || !seams_.transport.connected(id); });
+  const auto is_gone = [&](node_id id) { return !members.records.contains(id) || !seams_.transport.connected(id); };
+  clocks_.forget_if(is_gone);
+  std::erase_if(answer_times_, [&](const auto& t) { return is_gone(t.first); });
+  const std::chrono::milliseconds timeout = answer_timeout();
+  c.deadline = now + timeout;
   wire::absence_map absent = seams_.transport.absent();
   for (const auto& [id, m] : members.records) {
     const bool learner = !raft::is_voter(members.members, id);
@@ -94,6 +105,7 @@ void status_collector::answered(coro::time_point now, node_id from, std::uint64_
   if (open_.id != question) return;
   // Over a long distance, every answer comes after its round.
   if (answer.has_value() && answer->calendar_ms != 0) clocks_.measured(from, answer->calendar_ms, open_.began, now);
+  answer_times_[from] = now - open_.began;
   if (!is_open_) return;
   const auto row = std::find_if(open_.rows.begin(), open_.rows.end(), [&](const auto& r) { return r.id == from; });
   if (row == open_.rows.end() || row->error.empty()) return;

@@ -12,6 +12,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -26,8 +27,6 @@ class status_source {
   [[nodiscard]] virtual const roster& listed() const = 0;
   /// The row that the other members get.
   [[nodiscard]] virtual client::status_row own_row() const = 0;
-  /// How long a round waits for the other members.
-  [[nodiscard]] virtual std::chrono::milliseconds answer_timeout() const { return std::chrono::milliseconds(500); }
 };
 
 /// Asks all members for their rows of the status table, and answers their questions. One round is open at a time, and
@@ -44,7 +43,7 @@ class status_collector {
   explicit status_collector(seams s)
       : seams_(s) {}
 
-  /// The receiver gets the rows, sorted by name, when all members have answered or the source's timeout has passed.
+  /// The receiver gets the rows, sorted by name, when all members have answered or the round's time is up.
   void collect(coro::time_point now, status_receiver r);
   /// Begins a round at once if the cluster's time is unknown. It replaces an open round, which has asked only the
   /// members that were connected then.
@@ -75,11 +74,13 @@ class status_collector {
     std::size_t missing = 0;
   };
 
+  [[nodiscard]] std::chrono::milliseconds answer_timeout() const;
   void begin(coro::time_point now);
   void finish(coro::time_point now);
 
   const seams seams_;
   clock_offsets clocks_;
+  std::map<node_id, coro::duration> answer_times_; ///< of each connected member's last answer
   cluster_calendar calendar_;
   std::uint64_t calendar_round_ = 0;      ///< the id of the round whose answers it takes
   coro::time_point calendar_waits_until_; ///< for that round, if the time is unknown

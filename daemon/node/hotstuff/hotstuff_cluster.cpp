@@ -1,6 +1,7 @@
 #include "daemon/node/hotstuff/hotstuff_cluster.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "daemon/health/member_conditions.hpp"
 #include "daemon/ledger/succession.hpp"
 #include "daemon/node/hotstuff/own_quota.hpp"
 #include "daemon/phrases/phrases.hpp"
@@ -48,6 +49,11 @@ std::string stuck_time(const ledger::book& book, std::uint64_t calendar_ms) {
   return std::string(client::time_is_ahead) + " by " + std::to_string((book.time_ms() - calendar_ms) / 1000) +
          " s, because clocks were wrong. Leases, sessions and the timetable wait for that long. Any new charter sets "
          "the time back: a quorum approves the output of 'quorumd charter next'";
+}
+
+bool has_failing_disk(const client::status_row& row) {
+  return std::ranges::any_of(row.reported,
+                             [](const health::condition& c) { return is(c, health::code::disk_failing); });
 }
 
 /// A member stops when a quorum approves a level that its version lacks.
@@ -219,7 +225,7 @@ client::status_row hotstuff_cluster::own_row() const {
     if (m.id() != context_.self() && !context_.lanes.is_connected(m.id())) row.unreached.push_back(m.id());
   if (driver_.core() != nullptr && driver_.core()->has_timed_out()) row.votes = client::voter_state::timed_out;
   if (progress_.misses_votes() || snapshots_.repair().is_active()) row.votes = client::voter_state::not_voting;
-  if (progress_.votes_slowly()) row.votes = client::voter_state::slow_disk;
+  if (progress_.votes_slowly() || has_failing_disk(row)) row.votes = client::voter_state::slow_disk;
   add_stalled_vote(row);
   return row;
 }
@@ -247,7 +253,10 @@ void hotstuff_cluster::collect_status(status_receiver done) {
       row.role = row.id == leader() ? raft::role::leader : raft::role::follower;
       row.witness = false;
       row.timing.reset();
+      const bool disk_fails = has_failing_disk(row);
       row.reported.clear();
+      if (disk_fails)
+        row.reported.push_back(health::failing_disk(row.name, "By its own word, it cannot sync its log."));
       if (!row.memory_alarm.empty()) row.memory_alarm = "its memory is full";
       row.settings = context_.state.store().settings();
       std::erase_if(row.version, [](char c) { return c <= ' ' || c > '~'; });

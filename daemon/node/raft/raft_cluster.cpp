@@ -134,12 +134,6 @@ client::status_row raft_cluster::own_status() const {
   return row;
 }
 
-/// A long election timeout stands for a long round trip. A member that answers in time for Raft is not unreachable.
-std::chrono::milliseconds raft_cluster::answer_timeout() const {
-  const auto third = std::chrono::duration_cast<std::chrono::milliseconds>(timing_.report().patience / 3);
-  return std::clamp(third, status_source::answer_timeout(), std::chrono::milliseconds(2000));
-}
-
 /// Only a witness lets a leader commit without a second copy.
 bool raft_cluster::has_sole_copy() const {
   if (witnesses().empty() || !context_.core.soft().serving) return false;

@@ -68,7 +68,6 @@ class raft_cluster final : public cluster_view, public status_source {
   // status_source
   [[nodiscard]] const roster& listed() const override { return tracker_.newest(); }
   [[nodiscard]] client::status_row own_row() const override { return own_status(); }
-  [[nodiscard]] std::chrono::milliseconds answer_timeout() const override;
 
  private:
   [[nodiscard]] bool are_clocks_due(coro::time_point now) const;

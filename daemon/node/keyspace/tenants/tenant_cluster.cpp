@@ -36,6 +36,7 @@ client::status_row without_store(const client::status_row& whole) {
   row.speaks = whole.speaks;
   row.witness = whole.witness;
   row.learner = whole.learner;
+  row.certificate_days = whole.certificate_days;
   row.corrupt = whole.corrupt;
   row.lacks_entries = whole.lacks_entries;
   row.diverged = whole.diverged;

@@ -74,6 +74,24 @@ TEST_CASE_FIXTURE(wrong_member, "learners outvote the wrong clock of a single vo
   CHECK(status.calendar(wrong, now).latest_ms - right < 10);
 }
 
+TEST_CASE_FIXTURE(wrong_member, "a round of the status waits longer only for members that have been slow") {
+  const auto absent_after = [this](std::chrono::milliseconds delay) {
+    std::ptrdiff_t absent = -1;
+    status.collect(now, [&](const std::vector<client::status_row>& rows) {
+      absent = std::ranges::count_if(rows, [](const client::status_row& r) { return !r.error.empty(); });
+    });
+    now += delay;
+    status.expire(now);
+    answer_first_round();
+    return absent;
+  };
+  using std::chrono::milliseconds;
+  CHECK(absent_after(milliseconds(700)) == 2);
+  CHECK(absent_after(milliseconds(700)) == 0);
+  CHECK(absent_after(milliseconds(1)) == 0);
+  CHECK(absent_after(milliseconds(500)) == 2);
+}
+
 TEST_CASE_FIXTURE(wrong_member, "a member learns the time from answers that arrive during later rounds") {
   all.members.voters = {node_id(1), node_id(2), node_id(3)};
   for (int round = 0; round != 4; ++round) {
