@@ -97,11 +97,11 @@ class Members(Case):
         c = self.started()
         lost = c.members[3]
         time.sleep(2)  # the log's seal is written
-        moved = lost.data.rename(lost.data.with_name("moved"))
+        moved = (lost.data / "wal").rename(lost.data / "moved")
         for m in (c.members[0], lost):
             self.assertEqual(raised("disk_failing", m.cli)["subject"], lost.name)
             self.assertIn("survives no further faulty weight", m.cli("status").stderr)
-        moved.rename(lost.data)
+        moved.rename(lost.data / "wal")
         cleared("disk_failing", c.members[0].cli)
 
     def test_a_vote_that_waits_for_the_disk_fails_the_probe(self) -> None:

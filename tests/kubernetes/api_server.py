@@ -6,6 +6,7 @@ import json
 import ssl
 import subprocess
 import threading
+import time
 
 from cluster import eventually, run
 
@@ -50,10 +51,12 @@ class ApiServer:
         return line.getresponse()
 
     def ask(self, method, path, body=None, expect=(200, 201)):
-        line = self.local.__dict__.pop("line", None) or self.connect()
+        line, used_at = self.local.__dict__.pop("line", None) or (self.connect(), 0)
+        if time.monotonic() - used_at > 60:
+            line.close()  # the server ends an idle connection after 90 s; the next request opens a new one
         answer = self.send(line, method, path, body)
         text = answer.read()
-        self.local.line = line
+        self.local.line = line, time.monotonic()
         assert answer.status in expect, (answer.status, text[:300])
         return json.loads(text) if text.startswith(b"{") else text
 
