@@ -80,7 +80,7 @@ class status_collector {
 
   const seams seams_;
   clock_offsets clocks_;
-  std::map<node_id, coro::duration> answer_times_; ///< of each connected member's last answer
+  std::map<node_id, coro::duration> answer_times_; ///< how long each connected member's last answer took
   cluster_calendar calendar_;
   std::uint64_t calendar_round_ = 0;      ///< the id of the round whose answers it takes
   coro::time_point calendar_waits_until_; ///< for that round, if the time is unknown
