@@ -252,21 +252,29 @@ class Chart(unittest.TestCase):
 
         self.upgrade("--set replicas=0")
         soon(lambda: not self.pod_ids())
-        self.refuses_upgrade("replicas=1", "may be no majority")
+        self.refuses_upgrade("replicas=1", "without its pod")
         self.upgrade()
         self.serves(3)
 
-    def test_without_auto_join_a_lost_member_holds_upgrades_back_until_it_has_left(self):
-        self.install(PLAIN)
+    def test_without_auto_join_no_change_costs_the_majority_or_begins_another_cluster(self):
+        self.secure()
+        self.install(SECURE)
         self.serves(3)
         self.lose_volumes("db-0")
         soon(lambda: self.node.get("statefulset db")["status"]["readyReplicas"] == 2)
         self.refuses_upgrade("podLabels.a=b", "db-0 is down, so the restart of db-2")
-        self.sh("kubectl exec db-1 -- quorumd member replace db-0 --no-wait")
+        self.upgrade()  # it restarts nothing
+        self.refuses("helm rollback db", "db-0 is down")  # to the refused revision
+        self.sh("helm rollback db 1; kubectl exec db-1 -- quorumd member replace db-0 --no-wait")
         self.serves(3)
-        self.admin("member remove db-2")
-        self.upgrade("--set replicas=2,podLabels.a=b")
-        self.serves(2)
+        self.admin("member remove db-1 db-2")
+        self.refuses_upgrade("replicas=1", "needs autoJoin")
+        self.upgrade("--set replicas=1,autoJoin=true")
+        self.serves(1)
+        self.sh("kubectl delete pvc data-db-1 data-db-2")
+        self.refuses("helm rollback db 1", "could begin another cluster")
+        self.sh("helm uninstall db --wait --cascade foreground")
+        self.assertIn("could begin another cluster", self.sh(f"helm install db {CHART} -f db.yaml", check=False).stderr)
 
     def test_auto_join_needs_an_upgrade_that_can_end(self):
         self.secure()

@@ -2,11 +2,11 @@
 # Runs before Helm changes a release, and fails if the change would cost the majority or could never end.
 # It changes nothing: a rollback may lead to a revision that was itself refused, or that cannot be applied.
 #
-# EVENT is upgrade or rollback. NAME, DOMAIN and REPLICAS describe the release after the change. /etc/running has its
-# configuration before the change. The variables QUORUMD_* name the TLS files. Only an upgrade has these:
-#   AUTO_JOIN, HAD_AUTO_JOIN   true if the pods have cluster.auto_join after the change, and before it
-#   RESTARTS                   true if the pods restart although one is not ready
-#   OLD_CLAIMS                 the ordinals of new pods whose claims exist already
+# EVENT is upgrade or rollback. NAME, DOMAIN, REPLICAS, AUTO_JOIN and CHECKSUM describe the release after the change.
+# /etc/running has its configuration and checksum before the change. The variables QUORUMD_* name the TLS files. Only
+# an upgrade has these:
+#   HAD_AUTO_JOIN   true if the running pods have cluster.auto_join
+#   OLD_CLAIMS      the ordinals of new pods whose claims exist already
 
 refuse() {
   echo "refused: $1"
@@ -61,7 +61,8 @@ is_healthy() {
 check_listed_members() {
   set --
   for i in $(ordinals "$REPLICAS" 15); do
-    if [ -n "$(role_of "$i")" ]; then set -- "$@" "$NAME-$i"; fi
+    [ -n "$(role_of "$i")" ] || continue
+    if [ "$i" -lt "$pods" ] || ask "$i" health >/dev/null; then set -- "$@" "$NAME-$i"; fi
   done
   [ $# -gt 0 ] || return 0
   refuse "replicas=$REPLICAS would delete the pods of members. First run: kubectl exec $NAME-0 -- quorumd member remove $*"
@@ -71,7 +72,7 @@ check_old_claims() {
   for i in ${OLD_CLAIMS:-}; do
     [ -n "$(role_of "$i")" ] ||
       refuse "$NAME-$i is no member, but has a claim. If it has left, run: kubectl delete pvc data-$NAME-$i. If the running \
-pods have lost their volumes, that claim may have the only copy of the data"
+pods have lost their volumes, that claim may have the only copy of the data. If it is new, add --no-hooks"
   done
 }
 
@@ -89,12 +90,22 @@ check_serving_pods() {
 
 # A rolling update begins with the last pod, even if another one is down.
 check_first_restart() {
-  is_healthy $((pods - 1)) || return 0
-  for i in $(ordinals 0 "$pods"); do
-    if ! is_healthy "$i" && [ $((2 * (serving - 1))) -le "$pods" ]; then
-      refuse "$NAME-$i is down, so the restart of $NAME-$((pods - 1)) would stop the cluster. Repair $NAME-$i first. If this \
-upgrade is the repair, add --no-hooks"
-    fi
+  staying=$((REPLICAS < pods ? REPLICAS : pods)) serving=0 down=
+  for i in $(ordinals 0 $staying); do
+    if is_healthy "$i"; then serving=$((serving + 1)); else down=$NAME-$i; fi
+  done
+  if [ -n "$down" ] && is_healthy $((staying - 1)) && [ $((2 * (serving - 1))) -le $staying ]; then
+    refuse "$down is down, so the restart of $NAME-$((staying - 1)) would stop the cluster. Repair $down first. If this \
+$EVENT is the repair, add --no-hooks"
+  fi
+}
+
+# Without autoJoin, empty pods found a cluster with the members in their file.
+check_founding_pods() {
+  for i in $(ordinals "$pods" "$REPLICAS"); do
+    [ -n "$(role_of "$i")" ] ||
+      refuse "$NAME-$i is not known as a member, so without autoJoin it could begin another cluster. If its volume has a \
+member's data, add --no-hooks"
   done
 }
 
@@ -105,7 +116,7 @@ check_waiting_pods() {
     if [ "$i" -ge "$pods" ]; then
       [ -n "$(role_of "$i")" ] ||
         refuse "the running members cannot admit $NAME-$i. Set autoJoin in an upgrade of its own, then raise replicas"
-    elif [ "${AUTO_JOIN:-}" = true ] && ! is_healthy "$i" && [ "$(role_of "$i")" != learner ]; then
+    elif [ "$EVENT" = upgrade ] && [ "$AUTO_JOIN" = true ] && ! is_healthy "$i" && [ "$(role_of "$i")" != learner ]; then
       refuse "$NAME-$i is down, so the upgrade would stand still. If it has lost its volume, first run in another pod: \
 quorumd member replace $NAME-$i --no-wait. Otherwise set autoJoin when it runs again"
     fi
@@ -119,18 +130,18 @@ had_auto_join=${HAD_AUTO_JOIN:-false}
 if contains "$running" "auto_join: true"; then had_auto_join=true; fi
 [ "$pods" -gt 0 ] || exit 0 # the first installation
 
-healthy=" " serving=0 members=
+healthy=" " members=
 for i in $(ordinals 0 "$pods"); do
   ask "$i" health >/dev/null || continue
-  healthy="$healthy$i " serving=$((serving + 1))
+  healthy="$healthy$i "
   [ -n "$members" ] || members=$(as_root "$i" member list) || true
 done
 [ "$had_auto_join" = true ] || check_waiting_pods
+[ "$AUTO_JOIN" = true ] || check_founding_pods
 if [ -n "$members" ]; then
   check_listed_members
   check_old_claims
 else
   check_serving_pods
 fi
-# Pods that leave have been removed, so they do not count.
-if [ "${RESTARTS:-}" = true ] && [ "$REPLICAS" -ge "$pods" ]; then check_first_restart; fi
+contains "$running" "$CHECKSUM" || check_first_restart

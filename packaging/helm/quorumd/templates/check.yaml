@@ -9,9 +9,14 @@
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $replicas := dig "spec" "replicas" 0 $running | int }}
 
-{{- /* Without pods, only the claims tell of the members. The half of a cluster is no majority. */}}
-{{- if and (not $replicas) (include "quorumd.hasClaim" (list . (sub (mul 2 $wanted) 1))) }}
-{{- fail (printf "the claim data-%s-%d exists, so replicas=%d may be no majority of the members. Raise replicas, or delete the claims of removed members" $name (sub (mul 2 $wanted) 1) $wanted) }}
+{{- /* Without pods, only the claims tell of the members. */}}
+{{- if not $replicas }}
+{{- if include "quorumd.hasClaim" (list . $wanted) }}
+{{- fail (printf "the claim data-%s-%d exists, so replicas=%d would leave a member without its pod. Raise replicas, or delete the claims of removed members" $name $wanted $wanted) }}
+{{- end }}
+{{- if and (not $joins) (include "quorumd.hasClaim" (list . 0)) (not (include "quorumd.hasClaim" (list . (sub $wanted 1)))) }}
+{{- fail (printf "the claim data-%s-%d is missing, so new pods could begin another cluster beside the data in data-%s-0. Keep the earlier number of replicas, or set autoJoin" $name (sub $wanted 1) $name) }}
+{{- end }}
 {{- end }}
 
 {{- /* A faulty upgrade may have taken autoJoin out of the ConfigMap, while most pods still have it. */}}
@@ -19,8 +24,7 @@
 {{- if and $replicas (lookup "v1" "Pod" .Release.Namespace (printf "%s-0" $name) | dig "metadata" "annotations" "quorumd/auto-join" "") }}
 {{- $joined = "true" }}
 {{- end }}
-{{- $restartsBesideFailure := and (lt (dig "status" "readyReplicas" 0 $running | int) $replicas)
-      (ne (dig "spec" "template" "metadata" "annotations" "checksum/config" "" $running) (include "quorumd.checksum" .)) }}
+{{- $isReady := ge (dig "status" "readyReplicas" 0 $running | int) $replicas }}
 {{- $oldClaims := list }}
 {{- range untilStep $replicas (ternary 0 $wanted (eq $replicas 0)) 1 }}
 {{- if include "quorumd.hasClaim" (list $ .) }}
@@ -30,7 +34,7 @@
 
 {{- /* An upgrade needs no check if it is known to be harmless. */}}
 {{- $events := list "rollback" "upgrade" }}
-{{- if and $replicas (le $replicas $wanted) (or $joined (not $joins)) (not $restartsBesideFailure) (not $oldClaims) }}
+{{- if and $replicas (le $replicas $wanted) (or $joined (not $joins)) $isReady (not $oldClaims) }}
 {{- $events = list "rollback" }}
 {{- end }}
 
@@ -104,10 +108,10 @@ spec:
             - {name: NAME, value: {{ quote $name }}}
             - {name: DOMAIN, value: {{ include "quorumd.domain" . | quote }}}
             - {name: REPLICAS, value: {{ int .Values.replicas | quote }}}
-            {{- if eq $event "upgrade" }}{{/* a later rollback would meet other pods */}}
             - {name: AUTO_JOIN, value: {{ $joins | default "false" | quote }}}
+            - {name: CHECKSUM, value: {{ include "quorumd.checksum" . | quote }}}
+            {{- if eq $event "upgrade" }}{{/* a later rollback would meet other pods */}}
             - {name: HAD_AUTO_JOIN, value: {{ $joined | default "false" | quote }}}
-            - {name: RESTARTS, value: {{ quote $restartsBesideFailure }}}
             - {name: OLD_CLAIMS, value: {{ join " " $oldClaims | quote }}}
             {{- end }}
           volumeMounts:
@@ -129,7 +133,7 @@ spec:
           projected:
             sources:
               {{- range list $objectName $name | uniq }}{{/* a subchart's ConfigMap may still have the release's name */}}
-              - configMap: {name: {{ . }}, optional: true, items: [{key: quorumd.yaml, path: {{ . }}}]}
+              - configMap: {name: {{ . }}, optional: true, items: [{key: quorumd.yaml, path: {{ . }}}, {key: checksum, path: {{ . }}.sum}]}
               {{- end }}
         {{- range $volume, $secret := dict "tls" .Values.tls.secret "passwords" .Values.auth.secret }}
         {{- if $secret }}

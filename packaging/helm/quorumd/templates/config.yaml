@@ -6,11 +6,14 @@ metadata: {name: {{ $objectName }}, labels: {{ include "quorumd.labels" . }}}
 data:
   quorumd.yaml: |
     {{- $config | nindent 4 }}
+  checksum: {{ include "quorumd.checksum" . | quote }}
   tasks.sh: |
     {{- .Files.Get "files/tasks.sh" | trim | nindent 4 }}
   {{- /* Only a release that begins as one replica with autoJoin may bootstrap. Any other has lost its volume. */}}
-  {{- $wasNew := lookup "v1" "ConfigMap" .Release.Namespace $objectName | dig "data" "bootstrap.sh" "" }}
-  {{- if and (include "quorumd.joins" $config) (eq (int .Values.replicas) 1) (or .Release.IsInstall $wasNew) }}
+  {{- $running := lookup "v1" "ConfigMap" .Release.Namespace $objectName }}
+  {{- $isNew := or .Release.IsInstall (not (or $running (include "quorumd.hasClaim" (list . 0)))) }}
+  {{- $wasNew := dig "data" "bootstrap.sh" "" $running }}
+  {{- if and (include "quorumd.joins" $config) (eq (int .Values.replicas) 1) (or $isNew $wasNew) }}
   bootstrap.sh: |
     . /etc/quorumd/tasks.sh
     bootstrap {{- include "quorumd.words" (list (fromYaml $config).node.data_dir) }}

@@ -13,8 +13,9 @@
 {{- fail "a cluster has at most 15 members" }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-  {{- if and (not $.Values.autoJoin) .spec.replicas (lt (int .spec.replicas) (int $.Values.replicas)) }}
-    {{- fail "a further replica needs autoJoin. Set it in an upgrade of its own, and raise replicas when that has ended" }}
+  {{- /* Without autoJoin, empty pods found a cluster with the members in their file. */}}
+  {{- if and (not $.Values.autoJoin) .spec.replicas (ne (int .spec.replicas) (int $.Values.replicas)) }}
+    {{- fail "a change of replicas needs autoJoin. To lower replicas, set it in the same upgrade. To raise them, first set it in an upgrade of its own" }}
   {{- end }}
   {{- /* A rolling update waits for the new pods, and these wait for a leader that has autoJoin. */}}
   {{- if and (lt (int .spec.replicas) (int $.Values.replicas)) (dig "metadata" "annotations" "quorumd/auto-join" "" .spec.template) }}
@@ -29,7 +30,7 @@
 {{- else }}
   {{- if .Release.IsUpgrade }}
     {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
-      {{- $isOwn := or (not (contains "/charts/" $.Template.BasePath)) (eq (dig "metadata" "annotations" "quorumd/chart" "" .) $.Chart.Name) }}
+      {{- $isOwn := or (not (contains "/charts/" $.Template.BasePath)) (eq (dig "metadata" "annotations" "quorumd/chart" "" .) $.Template.BasePath) }}
       {{- if and $isOwn (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name) }}
         {{- fail (printf "another name would begin an empty cluster. Keep name=%s" .metadata.name) }}
       {{- end }}
@@ -50,7 +51,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: {{ $name }}, labels: {{ $labels }}, annotations: {quorumd/chart: {{ quote .Chart.Name }}}}
+metadata: {name: {{ $name }}, labels: {{ $labels }}, annotations: {quorumd/chart: {{ quote .Template.BasePath }}}}
 spec:
   serviceName: {{ $name }}-members
   replicas: {{ .Values.replicas }}
