@@ -141,7 +141,9 @@ void add_backlogs(std::vector<condition>& all, status_rows rows, const quorum& q
 }
 
 void add_lag(std::vector<condition>& all, const client::status_row& r, status_rows rows, const quorum& q) {
-  if (!only_lags(r, rows)) return;
+  const auto waits_for_it = [&](const group_progress& g) { return g.lags(r) && g.stalls(); };
+  const bool stops_writes = !r.learner && std::ranges::any_of(group_progress::of_all(rows), waits_for_it);
+  if (!only_lags(r, rows) && (r.accepting || !stops_writes)) return;
   condition t{.code = name_of(code::lagging),
               .how = r.learner ? severity::note : severity::threatens,
               .member = r.name,
@@ -149,12 +151,12 @@ void add_lag(std::vector<condition>& all, const client::status_row& r, status_ro
               .text = "It lacks writes that committed seconds ago.",
               .advice = "Let it catch up before you stop another member. If this lasts, check its disk and network.",
               .commands = {"quorumd latency"}};
-  const auto waits_for_it = [&](const group_progress& g) { return g.lags(r) && g.stalls(); };
-  if (!r.learner && std::ranges::any_of(group_progress::of_all(rows), waits_for_it)) {
+  if (stops_writes) {
     t.how = severity::stops;
     t.text = "Writes wait until it has caught up. " + q.text() + ".";
-    t.advice = q.answer < q.voters ? "Start the members that are down, or repair the network."
-                                   : "Check the members' links to the leader, and their disks.";
+    t.advice = !r.accepting          ? "Free space on its volume, or start the members that are down."
+               : q.answer < q.voters ? "Start the members that are down, or repair the network."
+                                     : "Check the members' links to the leader, and their disks.";
   } else if (!serves_all_groups(r, rows)) {
     return; // `group_lagging` names it
   }

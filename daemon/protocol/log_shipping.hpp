@@ -22,7 +22,7 @@ struct log_position {
 struct log_request {
   group_id group{1};
   std::optional<log_position> after{}; ///< nothing: it asks only where the log ends
-  std::uint64_t reader = 0;            ///< random, for each archiver
+  std::uint64_t reader = 0;            ///< random, for each archiver; 0 in the last request of one that is refused
   log_index stored{};                  ///< the member should keep the entries after this one
   std::uint64_t archived_ms = 0;       ///< see status_row::archived_ms
   std::string failure{};               ///< why the archiver cannot store its objects; empty if it can

@@ -79,6 +79,9 @@ class Archives(SlipTest):
         self.archive_once("--keep", "30d")
         self.assertIn("--shorten-retention", self.refused("--keep", "7d"))
         eventually(lambda: "archive_failing" in self.q("status", "-w", "json").stdout)
+        self.archiver()
+        self.assertEqual(self.q("archive", "run", "--to", self.place, "--keep", "7d", check=False).returncode, USAGE)
+        eventually(lambda: self.q("status", "--check"))
 
     def test_neither_a_history_nor_a_key_is_written_over(self):
         self.begin()

@@ -135,6 +135,28 @@ TEST_CASE("history yields if long keys make its snapshot too large for the volum
   CHECK(w.until([&] { return wal_at(w, id).accepting_puts() && !files_of(w, id, ".snap").empty(); }, 20s));
 }
 
+TEST_CASE("long keys hold no put back for long, whatever else the volume holds") {
+  for (const std::size_t other_keys : {0U, 50U, 100U})
+    for (const std::size_t key_bytes : {500U, 4000U}) {
+      CAPTURE(other_keys);
+      CAPTURE(key_bytes);
+      plan p = small_volumes();
+      p.nodes = 1;
+      p.snapshot_worker.per_mib = 5ms;
+      world w(p);
+      const node_id id = w.cluster().leader();
+      w.cluster().disk(id).set_capacity(w.cluster().disk(id).used_bytes() + 3 * volume_store_bytes);
+      for (std::size_t n = 0; n != other_keys; n += 10) put_ten(w, n);
+      const std::string key(key_bytes, 'k');
+      for (int round = 0; round != 600; ++round) {
+        for (int n = 0; n != 20; ++n) w.add(kv::put{.key = key, .value = "v", .lease = {}});
+        w.submit();
+        REQUIRE(w.until([&] { return w.all_answered() && wal_at(w, id).accepting_puts(); }, 20s));
+        w.go_on(10ms);
+      }
+    }
+}
+
 // The leader knows nothing of the follower's volume, and sends it more than a snapshot's size at a time. The store
 // grows and shrinks in bursts, at times beyond what the volume holds. The follower's log is fast or slow, it crashes,
 // and another program comes and goes.
@@ -197,6 +219,16 @@ TEST_CASE("a follower that crashes after it has dropped its log for a snapshot f
   REQUIRE(files_of(w, small, ".snap").empty());
   w.cluster().crash(small, false, 100ms, "the test");
   CHECK(w.until([&] { return w.counts()[counter::restarts] >= 2 && has_recovered(w, small); }, 20s));
+}
+
+TEST_CASE("a follower that has dropped its log keeps the room for the next leader's snapshot") {
+  world w(long_logs());
+  const node_id small = w.follower();
+  return_to_full_volume(w, small);
+  REQUIRE(w.until([&] { return w.counts()[counter::logs_dropped] != 0; }, 20s));
+  w.cluster().crash(w.cluster().leader(), false, 10'000h, "the test");
+  const log_index behind = w.core(small).commit();
+  CHECK(w.until([&] { return w.core(small).commit() > behind && wal_at(w, small).accepting_puts(); }, 20s));
 }
 
 TEST_CASE("a full follower keeps its log if the majority may have only one copy") {

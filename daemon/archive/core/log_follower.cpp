@@ -30,7 +30,7 @@ action log_follower::await(state s, action a) {
   if (auto* const question = std::get_if<act::ask>(&a)) {
     question->request.failure = reported_failure_ = failure_to_report();
     question->request.has_begun_to_work = !has_reported_ && context_.archived_ms != 0;
-    question->request.reader = reader_;
+    question->request.reader = refusal_ ? 0 : reader_;
     question->request.archived_ms = context_.archived_ms;
   }
   return a;

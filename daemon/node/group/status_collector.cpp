@@ -9,6 +9,9 @@
 namespace quorumd::node {
 namespace {
 
+/// A round that misses an answer lasts half a second, so these cover every answer that a round may wait for.
+constexpr std::size_t remembered_rounds = 8;
+
 /// The figures of a further group are a moment old, so only those of a replica that does not keep up count.
 void add_lag_of_groups(std::vector<client::status_row>& rows) {
   std::array<log_index, wire::groups_max> commit{};
@@ -61,6 +64,8 @@ void status_collector::begin(coro::time_point now) {
   collection& c = open_;
   c.id = next_id_++;
   c.began = now;
+  beginnings_[c.id] = now;
+  if (beginnings_.size() > remembered_rounds) beginnings_.erase(beginnings_.begin());
   const roster& members = seams_.source.listed();
   const auto is_gone = [&](node_id id) { return !members.records.contains(id) || !seams_.transport.connected(id); };
   clocks_.forget_if(is_gone);
@@ -101,11 +106,12 @@ void status_collector::begin(coro::time_point now) {
 void status_collector::answered(coro::time_point now, node_id from, std::uint64_t question,
                                 wire::decoded<client::status_row> answer) {
   if (open_.id == 0) return;
+  if (const auto round = beginnings_.find(question); round != beginnings_.end())
+    answer_times_[from] = now - round->second;
   if (answer.has_value() && question == calendar_round_) calendar_.answered(from, answer->calendar_ms, now);
   if (open_.id != question) return;
   // Over a long distance, every answer comes after its round.
   if (answer.has_value() && answer->calendar_ms != 0) clocks_.measured(from, answer->calendar_ms, open_.began, now);
-  answer_times_[from] = now - open_.began;
   if (!is_open_) return;
   const auto row = std::find_if(open_.rows.begin(), open_.rows.end(), [&](const auto& r) { return r.id == from; });
   if (row == open_.rows.end() || row->error.empty()) return;
@@ -154,7 +160,10 @@ void status_collector::finish(coro::time_point now) {
   log_index commit;
   for (const client::status_row& r : rows) commit = std::max(commit, r.commit);
   for (client::status_row& r : rows)
-    if (r.error.empty()) r.lag = commit - std::min(commit, r.applied);
+    if (r.error.empty())
+      r.lag = commit - std::min(commit, r.applied);
+    else
+      answer_times_.erase(r.id); // a distant member's answer still comes
   add_lag_of_groups(rows);
   // A removed member has no row of its own.
   auto skews = clocks_.from_median(seams_.self, open_.calendar_ms, open_.began);

@@ -80,7 +80,8 @@ class status_collector {
 
   const seams seams_;
   clock_offsets clocks_;
-  std::map<node_id, coro::duration> answer_times_; ///< how long each connected member's last answer took
+  std::map<node_id, coro::duration> answer_times_;       ///< how long each connected member's last answer took
+  std::map<std::uint64_t, coro::time_point> beginnings_; ///< when the last rounds began, by their ids
   cluster_calendar calendar_;
   std::uint64_t calendar_round_ = 0;      ///< the id of the round whose answers it takes
   coro::time_point calendar_waits_until_; ///< for that round, if the time is unknown

@@ -65,9 +65,10 @@ bool memory_budget::must_wait(std::uint64_t growth_bytes) const {
 /// Each keyspace may keep a little history in any case. Together they keep at most half of what the keys leave, unless
 /// the keys leave nothing.
 std::uint64_t memory_budget::history_bytes_max() const {
+  if (oversized_groups_ != 0) return 0; // even the least history can repeat a key 10,000 times
   const std::uint64_t left = free_bytes_without_history();
   const std::uint64_t share = left == 0 ? UINT64_MAX : left / 2 / std::max<std::uint64_t>(stores_, 1);
-  const std::uint64_t volume = oversized_groups_ != 0 ? 0 : volume_capacity_.load();
+  const std::uint64_t volume = volume_capacity_;
   const std::uint64_t on_volume = volume == UINT64_MAX ? volume : volume - std::min(volume, stored_bytes());
   return std::max(std::min({room_bytes(), heap_.history_room_bytes(), on_volume}),
                   std::min(share, kv::history_bytes_least));

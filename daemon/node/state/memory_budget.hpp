@@ -32,7 +32,7 @@ class memory_budget {
   /// History also yields so that the stores stay below this size, whose snapshots fit on this member's volume.
   void set_volume_capacity(std::uint64_t bytes) { volume_capacity_ = bytes; }
   /// A group begins or ceases to have a snapshot that is too large for the volume because it repeats long keys for many
-  /// versions. History then yields as far as it can.
+  /// versions. All history then yields.
   void count_oversized(bool begins) { oversized_groups_ += begins ? 1 : -1; }
   /// Sets the capacity by the limit of that member; 0: no member has one.
   void fit_to(const std::string& member, std::uint64_t limit_bytes);

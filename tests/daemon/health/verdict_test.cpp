@@ -59,6 +59,13 @@ TEST_CASE("the verdict does not count on a voter that lags") {
         "unavailable: n3 lags. Writes wait until it has caught up. 2 of 3 voters answer."));
     CHECK(assess(rows).back().text == "unreachable.");
   }
+  SUBCASE("it is full, and the other follower is down") {
+    std::swap(rows[0].earlier_commit, rows[1].earlier_commit);
+    rows[1].error = "unreachable";
+    rows[2].accepting = false;
+    CHECK(verdict_of(rows).starts_with("unavailable: n3 lags."));
+    CHECK(assess(rows).front().advice.starts_with("Free space"));
+  }
   SUBCASE("the other follower is cut off from the leader") {
     rows[0].unreached = {node_id(2)};
     rows[1].unreached = {node_id(1)};

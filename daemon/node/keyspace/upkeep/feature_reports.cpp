@@ -31,7 +31,10 @@ void post_full_tenants(health::board& to, group_id group, std::uint64_t count, s
 void post_archiver(health::board& to, const client::log_request& r, coro::time_point now) {
   // A restarted archiver has a new number. Another one that still fails says so again within seconds.
   if (r.has_begun_to_work) to.withdraw(archiver_sources);
-  const std::string source = archiver_sources + std::to_string(r.reader);
+  const auto source_of = [](std::uint64_t reader) { return archiver_sources + std::to_string(reader); };
+  // One that was refused beside a working one was only a slip.
+  if (r.failure.empty() && r.archived_ms != 0) to.post(source_of(0), {});
+  const std::string source = source_of(r.reader);
   if (r.failure.empty()) return to.post(source, {});
   to.post(source,
           {{.code = name_of(health::code::archive_failing),

@@ -1,10 +1,14 @@
 #include "daemon/node/raft/snapshots/replaced_log.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace quorumd::node {
 namespace {
+
+/// A sender pauses for up to 10 s after a failure, and another may have to be elected.
+constexpr auto next_transfer_within = std::chrono::seconds(30);
 
 std::uint64_t snapshot_bytes_at(const snapshot_place& place) {
   const auto newest = storage::open_newest_snapshot(place.files, place.directory, place.group);
@@ -47,6 +51,7 @@ coro::task<void> replaced_log::make_way(snapshot_mark offered, std::uint64_t byt
 
   const log_index reached = context_.machine.queues().reached();
   taker_.forget(reached);
+  keeps_room_until_ = context_.loop.now() + next_transfer_within;
   if (!std::exchange(lacks_snapshot_, true))
     context_.observer.snapshot_failed("this member drops its log to make room for the snapshot that replaces it");
   drop_log();
@@ -83,13 +88,14 @@ void replaced_log::free_before(const snapshot_mark& published) {
   if (!std::exchange(has_removed_, true)) context_.tasks.spawn(remove_snapshots_below(published.index));
 }
 
-void replaced_log::maintain() {
+void replaced_log::maintain(bool is_receiving) {
   if (published_) {
     if (context_.outside.wal.budget().is_exhausted || context_.outside.wal.delays_puts()) free_before(*published_);
     return;
   }
   if (taker_.newest()) lacks_snapshot_ = false;
-  if (lacks_snapshot_) taker_.take_now(); // the sender may not return
+  if (is_receiving) keeps_room_until_ = context_.loop.now() + next_transfer_within;
+  if (lacks_snapshot_ && context_.loop.now() >= keeps_room_until_) taker_.take_now(); // the sender may not return
 }
 
 } // namespace quorumd::node

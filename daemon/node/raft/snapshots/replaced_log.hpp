@@ -31,7 +31,7 @@ class replaced_log {
   /// It has replaced the state.
   void installed();
   /// Called a few times a second.
-  void maintain();
+  void maintain(bool is_receiving);
 
  private:
   [[nodiscard]] bool may_drop() const;
@@ -44,6 +44,7 @@ class replaced_log {
   const std::vector<node_id>& witnesses_;
   snapshot_taker& taker_;
   bool lacks_snapshot_ = false;
+  coro::time_point keeps_room_until_; ///< an own snapshot would take the space that was freed for the transfer
   std::optional<snapshot_mark> published_;
   bool has_removed_ = false; ///< the snapshots before the published one
 };

@@ -64,7 +64,7 @@ void snapshot_service::maintain() {
   installed_.maintain();
   installer_.maintain();
   taker_.maintain();
-  replaced_.maintain();
+  replaced_.maintain(receiving().has_value());
   eraser_.maintain();
   copies_.maintain();
   backups_.maintain();

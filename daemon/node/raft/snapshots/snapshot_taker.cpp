@@ -110,6 +110,7 @@ void snapshot_taker::maintain() {
   if (const log_index now = context_.machine.queues().reached(); std::exchange(applied_, now) != now)
     applied_at_ = context_.loop.now();
   claim_space();
+  check_excess();
   lower_peak();
   const bool full = !context_.outside.wal.accepting_puts();
   if (taking_) return;
@@ -121,7 +122,7 @@ void snapshot_taker::maintain() {
   if (context_.machine.queues().reached() <= schedule_.last()) return;
   if (context_.outside.wal.waits_for_room() && !schedule_.would_free_segment()) return;
   // Entries count as logged once they are durable, which may be after the last one was applied.
-  const bool is_due = full || schedule_.is_due_by_bytes() || schedule_.is_due_by_entries();
+  const bool is_due = full || is_oversized_ || schedule_.is_due_by_bytes() || schedule_.is_due_by_entries();
   if (is_due_by_space() || (is_due && context_.loop.now() >= rests_until_)) due_.set();
 }
 
@@ -197,7 +198,6 @@ void snapshot_taker::forget(log_index installed) {
   newest_ = {};
   is_ahead_ = false;
   not_before_ = {};
-  set_oversized(false);
 }
 
 void snapshot_taker::give_up(std::string why) {
@@ -232,7 +232,6 @@ coro::task<void> snapshot_taker::run() {
     newest_ = mark_;
     is_ahead_ = false;
     found_no_room_ = 0;
-    set_oversized(false);
     not_before_ = {};
     restarted_ = false;
     last_failure_.clear();
@@ -360,11 +359,16 @@ void snapshot_taker::failed(const storage::error& e) {
   if (e.code != storage::error_code::no_space) return;
   // If the estimate was too low, the volume must not seem to have room for the next attempt.
   excess_bytes_ = std::max(excess_bytes_, written_bytes_ - std::min(written_bytes_, stored_bytes_));
-  set_oversized(excess_bytes_ > stored_bytes_);
   context_.outside.wal.report_no_space(e);
 }
 
-void snapshot_taker::set_oversized(bool is) {
+/// The stores' figures do not show a file's excess, so history would not yield to it otherwise. The log runs out of
+/// headroom some seconds before it refuses puts.
+void snapshot_taker::check_excess() {
+  const storage::log_budget b = context_.outside.wal.budget();
+  const bool is_stuck = found_no_room_ != 0 || !context_.outside.wal.accepting_puts() ||
+                        (b.headroom_bytes <= 0 && relief() != storage::log_relief::soon);
+  const bool is = is_stuck && excess_bytes_ > b.segment_bytes / 2;
   if (std::exchange(is_oversized_, is) != is) context_.machine.queues().memory().count_oversized(is);
 }
 

@@ -92,6 +92,27 @@ TEST_CASE_FIXTURE(wrong_member, "a round of the status waits longer only for mem
   CHECK(absent_after(milliseconds(500)) == 2);
 }
 
+TEST_CASE_FIXTURE(wrong_member, "rounds without a pause learn how distant the members are, and forget a hung one") {
+  using std::chrono::milliseconds;
+  const auto ask = [this] { status.collect(now, [](const auto&) {}); };
+  const auto is_open_after = [this](milliseconds time) {
+    status.expire(now += time);
+    return status.asked();
+  };
+  ask();
+  CHECK_FALSE(is_open_after(milliseconds(500)));
+  ask();
+  now += milliseconds(200);
+  const std::vector<wire::status_query> questions = peers.take<wire::status_query>();
+  for (const node_id id : peers.up) status.answered(now, id, questions.front().id, row_at(right));
+  ask(); // it waits for the open round
+  CHECK(is_open_after(milliseconds(300)));
+  CHECK(is_open_after(milliseconds(700)));
+  CHECK_FALSE(is_open_after(milliseconds(400)));
+  ask();
+  CHECK_FALSE(is_open_after(milliseconds(500)));
+}
+
 TEST_CASE_FIXTURE(wrong_member, "a member learns the time from answers that arrive during later rounds") {
   all.members.voters = {node_id(1), node_id(2), node_id(3)};
   for (int round = 0; round != 4; ++round) {
