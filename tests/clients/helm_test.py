@@ -264,8 +264,11 @@ class Chart(unittest.TestCase):
         soon(lambda: self.node.get("statefulset db")["status"]["readyReplicas"] == 2)
         self.refuses_upgrade("podLabels.a=b", "db-0 is down, so the restart of db-2")
         self.upgrade()  # it restarts nothing
-        self.refuses("helm rollback db", "db-0 is down")  # to the refused revision
-        self.sh("helm rollback db 1; kubectl exec db-1 -- quorumd member replace db-0 --no-wait")
+        self.sh("kubectl exec db-1 -- quorumd member replace db-0 --no-wait")
+        self.serves(3)
+        self.upgrade("--set replicas=0,autoJoin=true")
+        soon(lambda: not self.pod_ids())
+        self.upgrade()
         self.serves(3)
         self.admin("member remove db-1 db-2")
         self.refuses_upgrade("replicas=1", "needs autoJoin")
@@ -273,7 +276,7 @@ class Chart(unittest.TestCase):
         self.serves(1)
         self.sh("kubectl delete pvc data-db-1 data-db-2")
         self.refuses("helm rollback db 1", "could begin another cluster")
-        self.sh("helm uninstall db --wait --cascade foreground")
+        self.sh("helm uninstall db --cascade foreground; kubectl wait --for=delete statefulset/db --timeout 5m")
         self.assertIn("could begin another cluster", self.sh(f"helm install db {CHART} -f db.yaml", check=False).stderr)
 
     def test_auto_join_needs_an_upgrade_that_can_end(self):
@@ -328,7 +331,7 @@ class Chart(unittest.TestCase):
         self.assertEqual(self.objects(), objects)
         self.refuses("helm upgrade db shop -f db.yaml --set quorumd.name=other", "Keep name=db")
 
-        self.sh("helm uninstall db --wait --cascade foreground; kubectl wait --for=delete statefulset/db --timeout 5m")
+        self.sh("helm uninstall db --cascade foreground; kubectl wait --for=delete statefulset/db --timeout 5m")
         self.node.write("shop/templates/service.yaml", {
             "apiVersion": "v1", "kind": "Service", "metadata": {"name": "db"}, "spec": {"selector": {"app": "shop"}, "ports": [{"port": 80}]}})
         self.install(values, chart="shop")

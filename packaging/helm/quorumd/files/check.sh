@@ -2,10 +2,11 @@
 # Runs before Helm changes a release, and fails if the change would cost the majority or could never end.
 # It changes nothing: a rollback may lead to a revision that was itself refused, or that cannot be applied.
 #
-# EVENT is upgrade or rollback. NAME, DOMAIN, REPLICAS, AUTO_JOIN and CHECKSUM describe the release after the change.
-# /etc/running has its configuration and checksum before the change. The variables QUORUMD_* name the TLS files. Only
+# EVENT is upgrade or rollback. NAME, DOMAIN, REPLICAS and AUTO_JOIN describe the release after the change.
+# /etc/running has its configuration and replicas before the change. The variables QUORUMD_* name the TLS files. Only
 # an upgrade has these:
 #   HAD_AUTO_JOIN   true if the running pods have cluster.auto_join
+#   RESTARTS        true if the last pod restarts. A rollback is often the repair, so it may restart any pod
 #   OLD_CLAIMS      the ordinals of new pods whose claims exist already
 
 refuse() {
@@ -96,7 +97,7 @@ check_first_restart() {
   done
   if [ -n "$down" ] && is_healthy $((staying - 1)) && [ $((2 * (serving - 1))) -le $staying ]; then
     refuse "$down is down, so the restart of $NAME-$((staying - 1)) would stop the cluster. Repair $down first. If this \
-$EVENT is the repair, add --no-hooks"
+upgrade is the repair, add --no-hooks"
   fi
 }
 
@@ -105,7 +106,7 @@ check_founding_pods() {
   for i in $(ordinals "$pods" "$REPLICAS"); do
     [ -n "$(role_of "$i")" ] ||
       refuse "$NAME-$i is not known as a member, so without autoJoin it could begin another cluster. If its volume has a \
-member's data, add --no-hooks"
+member's data, add --no-hooks, or set checkMembers=false"
   done
 }
 
@@ -129,6 +130,9 @@ while contains "$running" " $NAME-$pods: "; do pods=$((pods + 1)); done
 had_auto_join=${HAD_AUTO_JOIN:-false}
 if contains "$running" "auto_join: true"; then had_auto_join=true; fi
 [ "$pods" -gt 0 ] || exit 0 # the first installation
+for file in /etc/running/*.replicas; do
+  [ "$(cat "$file" 2>/dev/null)" != 0 ] || exit 0 # only the claims tell of the members
+done
 
 healthy=" " members=
 for i in $(ordinals 0 "$pods"); do
@@ -144,4 +148,4 @@ if [ -n "$members" ]; then
 else
   check_serving_pods
 fi
-contains "$running" "$CHECKSUM" || check_first_restart
+[ "${RESTARTS:-}" != true ] || check_first_restart

@@ -25,6 +25,8 @@
 {{- $joined = "true" }}
 {{- end }}
 {{- $isReady := ge (dig "status" "readyReplicas" 0 $running | int) $replicas }}
+{{- $lastPod := lookup "v1" "Pod" .Release.Namespace (printf "%s-%d" $name (sub (min $wanted ($replicas | default $wanted)) 1)) }}
+{{- $restarts := ne (dig "metadata" "annotations" "checksum/config" (include "quorumd.checksum" .) $lastPod) (include "quorumd.checksum" .) }}
 {{- $oldClaims := list }}
 {{- range untilStep $replicas (ternary 0 $wanted (eq $replicas 0)) 1 }}
 {{- if include "quorumd.hasClaim" (list $ .) }}
@@ -109,9 +111,9 @@ spec:
             - {name: DOMAIN, value: {{ include "quorumd.domain" . | quote }}}
             - {name: REPLICAS, value: {{ int .Values.replicas | quote }}}
             - {name: AUTO_JOIN, value: {{ $joins | default "false" | quote }}}
-            - {name: CHECKSUM, value: {{ include "quorumd.checksum" . | quote }}}
             {{- if eq $event "upgrade" }}{{/* a later rollback would meet other pods */}}
             - {name: HAD_AUTO_JOIN, value: {{ $joined | default "false" | quote }}}
+            - {name: RESTARTS, value: {{ quote $restarts }}}
             - {name: OLD_CLAIMS, value: {{ join " " $oldClaims | quote }}}
             {{- end }}
           volumeMounts:
@@ -133,7 +135,7 @@ spec:
           projected:
             sources:
               {{- range list $objectName $name | uniq }}{{/* a subchart's ConfigMap may still have the release's name */}}
-              - configMap: {name: {{ . }}, optional: true, items: [{key: quorumd.yaml, path: {{ . }}}, {key: checksum, path: {{ . }}.sum}]}
+              - configMap: {name: {{ . }}, optional: true, items: [{key: quorumd.yaml, path: {{ . }}}, {key: replicas, path: {{ . }}.replicas}]}
               {{- end }}
         {{- range $volume, $secret := dict "tls" .Values.tls.secret "passwords" .Values.auth.secret }}
         {{- if $secret }}

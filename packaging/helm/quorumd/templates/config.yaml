@@ -6,7 +6,7 @@ metadata: {name: {{ $objectName }}, labels: {{ include "quorumd.labels" . }}}
 data:
   quorumd.yaml: |
     {{- $config | nindent 4 }}
-  checksum: {{ include "quorumd.checksum" . | quote }}
+  replicas: {{ int .Values.replicas | quote }}
   tasks.sh: |
     {{- .Files.Get "files/tasks.sh" | trim | nindent 4 }}
   {{- /* Only a release that begins as one replica with autoJoin may bootstrap. Any other has lost its volume. */}}
