@@ -146,6 +146,7 @@ TEST_CASE("long keys hold no put back for long, whatever else the volume holds")
       world w(p);
       const node_id id = w.cluster().leader();
       w.cluster().disk(id).set_capacity(w.cluster().disk(id).used_bytes() + 3 * volume_store_bytes);
+      w.cluster().the_node(id).memory().set_volume_capacity(3 * volume_store_bytes / 2 - 3 * p.wal.segment_bytes);
       for (std::size_t n = 0; n != other_keys; n += 10) put_ten(w, n);
       const std::string key(key_bytes, 'k');
       for (int round = 0; round != 600; ++round) {

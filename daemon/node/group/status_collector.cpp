@@ -51,7 +51,7 @@ std::chrono::milliseconds status_collector::answer_timeout() const {
   constexpr std::chrono::milliseconds least(500);
   constexpr std::chrono::milliseconds most(2000);
   coro::duration slowest{};
-  for (const auto& [id, time] : answer_times_) slowest = std::max(slowest, time);
+  for (const auto& [id, answer] : answers_) slowest = std::max(slowest, answer.took);
   return std::clamp(std::chrono::ceil<std::chrono::milliseconds>(slowest * 3 / 2), least, most);
 }
 
@@ -69,7 +69,7 @@ void status_collector::begin(coro::time_point now) {
   const roster& members = seams_.source.listed();
   const auto is_gone = [&](node_id id) { return !members.records.contains(id) || !seams_.transport.connected(id); };
   clocks_.forget_if(is_gone);
-  std::erase_if(answer_times_, [&](const auto& t) { return is_gone(t.first); });
+  std::erase_if(answers_, [&](const auto& t) { return is_gone(t.first); });
   const std::chrono::milliseconds timeout = answer_timeout();
   c.deadline = now + timeout;
   wire::absence_map absent = seams_.transport.absent();
@@ -107,7 +107,7 @@ void status_collector::answered(coro::time_point now, node_id from, std::uint64_
                                 wire::decoded<client::status_row> answer) {
   if (open_.id == 0) return;
   if (const auto round = beginnings_.find(question); round != beginnings_.end())
-    answer_times_[from] = now - round->second;
+    answers_[from] = {now - round->second, now};
   if (answer.has_value() && question == calendar_round_) calendar_.answered(from, answer->calendar_ms, now);
   if (open_.id != question) return;
   // Over a long distance, every answer comes after its round.
@@ -157,13 +157,12 @@ void status_collector::finish(coro::time_point now) {
   calendar_.end_round();
   is_time_disputed_ = calendar(open_.calendar_ms, open_.began).is_disputed;
   is_open_ = false;
+  // A member that was silent for a whole round may hang. If it is only distant, its answer still comes.
+  std::erase_if(answers_, [this](const auto& a) { return a.second.at <= open_.began; });
   log_index commit;
   for (const client::status_row& r : rows) commit = std::max(commit, r.commit);
   for (client::status_row& r : rows)
-    if (r.error.empty())
-      r.lag = commit - std::min(commit, r.applied);
-    else
-      answer_times_.erase(r.id); // a distant member's answer still comes
+    if (r.error.empty()) r.lag = commit - std::min(commit, r.applied);
   add_lag_of_groups(rows);
   // A removed member has no row of its own.
   auto skews = clocks_.from_median(seams_.self, open_.calendar_ms, open_.began);

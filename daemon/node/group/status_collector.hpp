@@ -73,6 +73,10 @@ class status_collector {
     std::vector<client::status_row> rows;
     std::size_t missing = 0;
   };
+  struct last_answer {
+    coro::duration took{};
+    coro::time_point at;
+  };
 
   [[nodiscard]] std::chrono::milliseconds answer_timeout() const;
   void begin(coro::time_point now);
@@ -80,7 +84,7 @@ class status_collector {
 
   const seams seams_;
   clock_offsets clocks_;
-  std::map<node_id, coro::duration> answer_times_;       ///< how long each connected member's last answer took
+  std::map<node_id, last_answer> answers_;               ///< only from connected members
   std::map<std::uint64_t, coro::time_point> beginnings_; ///< when the last rounds began, by their ids
   cluster_calendar calendar_;
   std::uint64_t calendar_round_ = 0;      ///< the id of the round whose answers it takes

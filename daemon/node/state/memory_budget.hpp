@@ -31,6 +31,7 @@ class memory_budget {
 
   /// History also yields so that the stores stay below this size, whose snapshots fit on this member's volume.
   void set_volume_capacity(std::uint64_t bytes) { volume_capacity_ = bytes; }
+  [[nodiscard]] std::uint64_t volume_capacity() const { return volume_capacity_; }
   /// A group begins or ceases to have a snapshot that is too large for the volume because it repeats long keys for many
   /// versions. All history then yields.
   void count_oversized(bool begins) { oversized_groups_ += begins ? 1 : -1; }

@@ -368,7 +368,11 @@ void snapshot_taker::check_excess() {
   const storage::log_budget b = context_.outside.wal.budget();
   const bool is_stuck = found_no_room_ != 0 || !context_.outside.wal.accepting_puts() ||
                         (b.headroom_bytes <= 0 && relief() != storage::log_relief::soon);
-  const bool is = is_stuck && excess_bytes_ > b.segment_bytes / 2;
+  // Another program may have taken the space for a moment, which must not cost an ordinary store its history.
+  const memory_budget& memory = context_.machine.queues().memory();
+  const bool is_cause =
+      excess_bytes_ > stored_bytes_ || memory.stored_bytes() + excess_bytes_ > memory.volume_capacity() / 4 * 3;
+  const bool is = is_stuck && is_cause && excess_bytes_ > b.segment_bytes / 2;
   if (std::exchange(is_oversized_, is) != is) context_.machine.queues().memory().count_oversized(is);
 }
 

@@ -137,7 +137,7 @@ class snapshot_taker final : public snapshot_producer {
   std::uint64_t deleted_bytes_ = 0; ///< the memory of deleted keyspaces that the current snapshot may hold
   bool is_writing_ = false;         ///< until the current snapshot has failed, or has replaced the old file
   std::uint64_t found_no_room_ = 0; ///< size of the state when the disk was too full for it; 0: it was not
-  bool is_oversized_ = false;       ///< the log lacks space, and that excess is much
+  bool is_oversized_ = false;       ///< the log lacks space, and that excess is the cause
   std::string last_failure_;
   bool taking_ = false;
   bool forgotten_ = false;
