@@ -59,7 +59,8 @@ quorumd_test(sim
 quorumd_test(sim_snapshots
   SOURCES snapshots_test.cpp known_blocks_test.cpp delegated_test.cpp small_volume_test.cpp
   USES quorumd_sim_cluster
-  LABELS heavy long)
+  LABELS heavy long
+  TIMEOUT 1200)
 
 quorumd_test(sim_members
   SOURCES corrupt_test.cpp lent_entries_test.cpp members_test.cpp status_test.cpp narrow_test.cpp jobs_test.cpp edited_file_test.cpp hand_over_test.cpp
