@@ -265,6 +265,8 @@ TEST_CASE("a start on a full volume leaves only its own room to a neighbour, so 
     disk.set_capacity(disk.used_bytes()); // the neighbour takes what is free
     const std::uint64_t before = disk.used_bytes();
     auto log = start_watched(disk, o, term);
+    // The first start takes a prepared segment, and the neighbour had left nothing. The others must leave room.
+    if (term != 2) CHECK(*disk.free_bytes("/data") >= o.start_room_bytes / 2);
     vote(*log, 1, term);
     second(*log);
     CHECK(log->done.persisted[g1] == raft::write_number(1));
