@@ -81,7 +81,9 @@ std::string verdict_of(status_rows rows, std::string_view asked) {
   if (worst.how == severity::stops)
     return "unavailable: " + worst.title + ". " + worst.text + (worst.advice.empty() ? "" : " " + worst.advice);
   const std::string others = all.size() == 1 ? "" : ", and " + phrases::counted(all.size() - 1, "further problem");
-  const bool text_has_remedy = worst.advice.empty() || is(worst, code::change_waits);
+  // For these, only the text names the cause and the remedy.
+  const bool text_has_remedy = worst.advice.empty() || is(worst, code::change_waits) ||
+                               is(worst, code::member_refused) || is(worst, code::memory_full);
   return "degraded: " + worst.title + others + ". " + (text_has_remedy ? worst.text : worst.advice) +
          " The cluster now " + survives;
 }
