@@ -31,6 +31,7 @@ bool is_disk_failure(int error) {
 
 } // namespace
 
+/// It runs on a timer, because an idle disk fails without any event.
 coro::task<void> disk_probe::run(coro::loop* l, health::board* failures, std::function<std::uint64_t()> writes) {
   int error = 0;
   for (std::uint64_t before = writes();;) {

@@ -20,6 +20,7 @@ void log_condition(telemetry::severity level, telemetry::log_event e, const heal
 
 } // namespace
 
+/// It runs on a timer, because silence and old evidence raise conditions without any event.
 coro::task<void> health_monitor::run() {
   for (unsigned step = 0;; ++step) {
     co_await node_.group_loop().timers().sleep_for(monitor_step);
