@@ -9,3 +9,4 @@ quorumd_library(config
   HOT utf8.cpp
   USES quorumd_types quorumd_coro Boost::headers yaml-cpp)
 target_link_libraries(quorumd_config PRIVATE absl::strings absl::time)
+add_subdirectory(phrases)

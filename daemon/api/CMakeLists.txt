@@ -29,27 +29,9 @@ else()
 endif()
 target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/proto)
 
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
 quorumd_library(api
-  SOURCES client_port.cpp connection.cpp service.cpp access_control.cpp admission_control.cpp memory_budget.cpp
-          reply_account.cpp reply_outbox.cpp auth/jwt.cpp auth/passwords.cpp auth/tokens.cpp
-          cluster_admin.cpp keyspace_route.cpp opening.cpp
-          auth/early_writes.cpp auth/keyspace_door.cpp auth/keyspace_pass.cpp tenant_shares.cpp
-          auth/catalog_check.cpp auth/route_rules.cpp
-          native/admin_requests.cpp native/site_reports.cpp native/diagnostic_requests.cpp native/native_session.cpp
-          native/watch_requests.cpp
-          http/call_transport.cpp http/etcd_metrics.cpp http/health_endpoint.cpp http/http_connection.cpp
-          http/http_router.cpp http/metrics_endpoint.cpp http/pprof_endpoint.cpp
-          http/prometheus.cpp http/websocket.cpp
-          etcd/json_call.cpp etcd/json_enumerators.cpp etcd/json_gateway.cpp etcd/json_pieces.cpp
-          etcd/answer_encoder.cpp etcd/call.cpp etcd/call_intake.cpp etcd/call_output.cpp etcd/call_table.cpp
-          etcd/grpc_connection.cpp etcd/open_calls.cpp etcd/page_sender.cpp
-          etcd/admin_call.cpp etcd/auth_calls.cpp etcd/cluster_calls.cpp etcd/concurrency_calls.cpp etcd/health_calls.cpp
-          etcd/kv_calls.cpp etcd/lease_calls.cpp etcd/maintenance_calls.cpp etcd/snapshot_call.cpp etcd/watch_call.cpp
-          etcd/call_steps.cpp etcd/call_stream.cpp etcd/contender.cpp etcd/key_watch.cpp etcd/multi_step_call.cpp
-          etcd/event_encoder.cpp etcd/large_write.cpp etcd/lease_pages.cpp etcd/grpc_status.cpp etcd/grpc_text.cpp
-          etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/requests.cpp etcd/responses.cpp
-          etcd/staging.cpp etcd/watch_stream.cpp etcd/plain_streams.cpp http_response.cpp
-          early_probe.cpp early_status.cpp client_survey.cpp request_log.cpp traffic_sketch.cpp
+  SOURCES ${sources}
   USES quorumd_health quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace quorumd_link_marks quorumd_ledger quorumd_tls quorumd_node_state
        quorumd_node_common quorumd_protocol)

@@ -6,11 +6,11 @@
 #include "coro/task_group.hpp"
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/auth/keyspace_door.hpp"
-#include "daemon/api/connection.hpp"
-#include "daemon/api/diagnostics.hpp"
+#include "daemon/api/budget/request_limiter.hpp"
+#include "daemon/api/budget/shared_memory.hpp"
 #include "daemon/api/opening.hpp"
-#include "daemon/api/request_limiter.hpp"
-#include "daemon/api/shared_memory.hpp"
+#include "daemon/api/session/connection.hpp"
+#include "daemon/api/session/diagnostics.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
 
 #include <atomic>

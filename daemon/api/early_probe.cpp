@@ -1,7 +1,7 @@
 #include "daemon/api/early_probe.hpp"
 
 #include "coro/whole_io.hpp"
-#include "daemon/api/http_response.hpp"
+#include "daemon/api/http/http_response.hpp"
 #include "daemon/api/opening.hpp"
 #include "wire/byte_buffer.hpp"
 #include "wire/http1/server.hpp"

@@ -1,10 +1,10 @@
 #include "daemon/health/assessment.hpp"
 
+#include "config/phrases/phrases.hpp"
 #include "daemon/health/cluster_notes.hpp"
 #include "daemon/health/hotstuff_conditions.hpp"
 #include "daemon/health/raft_conditions.hpp"
 #include "daemon/health/route_notes.hpp"
-#include "daemon/phrases/phrases.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,10 +1,10 @@
 #include "daemon/health/cluster_notes.hpp"
 
+#include "config/phrases/phrases.hpp"
 #include "config/values.hpp"
 #include "consensus/types/capacity.hpp"
 #include "coro/utc.hpp"
 #include "daemon/kv/quota.hpp"
-#include "daemon/phrases/phrases.hpp"
 
 #include <absl/strings/str_join.h>
 #include <absl/time/time.h>

@@ -1,8 +1,8 @@
 #include "daemon/health/hotstuff_conditions.hpp"
 
+#include "config/phrases/phrases.hpp"
 #include "config/values.hpp"
 #include "daemon/kv/quota.hpp"
-#include "daemon/phrases/phrases.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 #include "daemon/health/member_conditions.hpp"
 
+#include "config/phrases/phrases.hpp"
 #include "daemon/health/rows.hpp"
-#include "daemon/phrases/phrases.hpp"
 
 #include <cctype>
 

@@ -1,8 +1,8 @@
 #include "daemon/health/raft_conditions.hpp"
 
+#include "config/phrases/phrases.hpp"
 #include "daemon/health/group_progress.hpp"
 #include "daemon/health/member_conditions.hpp"
-#include "daemon/phrases/phrases.hpp"
 #include "daemon/protocol/verification.hpp"
 
 #include <algorithm>

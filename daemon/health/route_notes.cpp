@@ -1,6 +1,6 @@
 #include "daemon/health/route_notes.hpp"
 
-#include "daemon/phrases/phrases.hpp"
+#include "config/phrases/phrases.hpp"
 
 #include <absl/strings/str_join.h>
 

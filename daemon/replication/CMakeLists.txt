@@ -1,2 +1,4 @@
 # The engine that keeps a copy, for mirrors and links.
 quorumd_library(replication SOURCES delta.cpp USES quorumd_types quorumd_kv)
+add_subdirectory(link)
+add_subdirectory(mirror)

@@ -4,6 +4,7 @@ quorumd_library(server SOURCES audit_log.cpp charter_file.cpp chartered_member.c
           disk_probe.cpp early_server.cpp health_monitor.cpp memory_limit.cpp waiting_node.cpp
   USES quorumd_health quorumd_phrases quorumd_types quorumd_raft quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire
        quorumd_tls quorumd_config quorumd_node quorumd_node_hotstuff quorumd_api quorumd_link quorumd_link_marks
-       quorumd_profile quorumd_admin quorumd_telemetry quorumd_version quorumd_node_common quorumd_node_state
+       quorumd_profile quorumd_telemetry quorumd_version quorumd_node_common quorumd_node_state
        quorumd_protocol quorumd_ledger)
 target_link_libraries(quorumd_server PRIVATE fmt::fmt-header-only)
+add_subdirectory(version)

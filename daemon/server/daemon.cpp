@@ -1,18 +1,16 @@
 #include "daemon/server/daemon.hpp"
 
 #include "config/exit_codes.hpp"
+#include "config/phrases/phrases.hpp"
 #include "config/validate.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/storage/reserve.hpp"
 #include "coro/asio_network.hpp"
-#include "daemon/admin/admin_socket.hpp"
+#include "daemon/api/admin_socket.hpp"
 #include "daemon/api/auth/passwords.hpp"
 #include "daemon/api/client_port.hpp"
-#include "daemon/link/marks/copy_report.hpp"
 #include "daemon/node/node.hpp"
-#include "daemon/phrases/phrases.hpp"
-#include "daemon/profile/free_memory.hpp"
-#include "daemon/profile/gperf_profiler.hpp"
+#include "daemon/replication/link/marks/copy_report.hpp"
 #include "daemon/server/chartered_member.hpp"
 #include "daemon/server/disk_probe.hpp"
 #include "daemon/server/health_monitor.hpp"
@@ -29,11 +27,13 @@
 #include "daemon/server/reloader.hpp"
 #include "daemon/server/routes_file.hpp"
 #include "daemon/server/security.hpp"
+#include "daemon/server/version/version.hpp"
 #include "daemon/server/waiting_node.hpp"
 #include "daemon/telemetry/collector.hpp"
 #include "daemon/telemetry/logging.hpp"
+#include "daemon/telemetry/profile/free_memory.hpp"
+#include "daemon/telemetry/profile/gperf_profiler.hpp"
 #include "daemon/telemetry/service_manager.hpp"
-#include "daemon/version/version.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/error.hpp>
@@ -249,7 +249,7 @@ class server final : private node::process_reports {
     for (const std::string& unknown : admins_.add(settings_.admin.users, settings_.admin.groups))
       telemetry::warn("admin_unknown", "{reason}", unknown);
 
-    auto admin = admin::admin_socket::open(home(), network_, settings_.listen.admin.string());
+    auto admin = api::admin_socket::open(home(), network_, settings_.listen.admin.string());
     if (!admin.error.empty()) {
       telemetry::critical("start_failed", "{error}", admin.error);
       return admin.lacks_space ? config::exit_code::disk : config::exit_code::configuration;
@@ -459,7 +459,7 @@ class server final : private node::process_reports {
   }
 
   void reload_admins() {
-    admin::admins fresh;
+    api::admins fresh;
     for (const std::string& unknown : fresh.add(settings_.admin.users, settings_.admin.groups))
       telemetry::warn("admin_unknown", "{reason}", unknown);
     home().post([this, fresh = std::move(fresh)] { admins_ = fresh; });
@@ -540,8 +540,8 @@ class server final : private node::process_reports {
   std::unique_ptr<api::client_port> clients_;
   std::unique_ptr<telemetry::collector> collector_;
   std::unique_ptr<health_monitor> monitor_;
-  admin::admins admins_;
-  std::unique_ptr<admin::admin_socket> admin_socket_;
+  api::admins admins_;
+  std::unique_ptr<api::admin_socket> admin_socket_;
   std::unique_ptr<coro::acceptor> admin_acceptor_;
   std::vector<client_listener> bound_; ///< with the addresses that the system chose
   std::vector<std::pair<std::string, std::unique_ptr<coro::acceptor>>> client_acceptors_; ///< with their keyspaces

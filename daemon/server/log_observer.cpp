@@ -1,10 +1,10 @@
 #include "daemon/server/log_observer.hpp"
 
 #include "config/address.hpp"
+#include "config/phrases/plain_line.hpp"
 #include "config/values.hpp"
 #include "consensus/types/capacity.hpp"
 #include "daemon/kv/quota.hpp"
-#include "daemon/phrases/plain_line.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/telemetry/logging.hpp"
 #include "wire/member_endpoints.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/config.hpp"
-#include "daemon/api/diagnostics.hpp"
+#include "daemon/api/session/diagnostics.hpp"
 #include "daemon/node/common/members/node_observer.hpp"
 #include "daemon/server/audit_log.hpp"
 #include "daemon/telemetry/logging.hpp"

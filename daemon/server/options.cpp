@@ -6,8 +6,8 @@
 #include "config/values.hpp"
 #include "consensus/storage/data_directory.hpp"
 #include "consensus/types/entry.hpp"
-#include "daemon/api/keyspace_route.hpp"
-#include "daemon/api/web_rules.hpp"
+#include "daemon/api/auth/keyspace_route.hpp"
+#include "daemon/api/http/web_rules.hpp"
 #include "daemon/server/invited_files.hpp"
 #include "daemon/server/listeners.hpp"
 

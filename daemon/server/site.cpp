@@ -1,6 +1,6 @@
 #include "daemon/server/site.hpp"
 
-#include "daemon/phrases/plain_line.hpp"
+#include "config/phrases/plain_line.hpp"
 #include "daemon/server/options.hpp"
 #include "daemon/telemetry/logging.hpp"
 

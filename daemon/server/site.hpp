@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/config.hpp"
-#include "daemon/link/links.hpp"
+#include "daemon/replication/link/links.hpp"
 #include "daemon/server/reload.hpp"
 #include "wire/tls/network.hpp"
 #include "wire/tls/watched_files.hpp"

@@ -1,12 +1,12 @@
 #include "daemon/server/waiting_node.hpp"
 
+#include "config/phrases/phrases.hpp"
 #include "daemon/api/early_probe.hpp"
 #include "daemon/api/early_status.hpp"
 #include "daemon/health/catalog.hpp"
-#include "daemon/phrases/phrases.hpp"
 #include "daemon/server/listeners.hpp"
 #include "daemon/server/options.hpp"
-#include "daemon/version/version.hpp"
+#include "daemon/server/version/version.hpp"
 
 #include <utility>
 #include <vector>
@@ -25,7 +25,7 @@ void waiting_node::open(const config::settings& s, coro::network& network, secur
     const auto caller = c->peer_credentials();
     return api::answer_early_status(c, row(name, caller && allowed_.judge(*caller)), cluster);
   });
-  auto opened = admin::admin_socket::open(admins.loop(), network, s.listen.admin.string());
+  auto opened = api::admin_socket::open(admins.loop(), network, s.listen.admin.string());
   if (!opened.error.empty()) return;
   socket_ = std::move(opened.socket);
   std::vector<std::unique_ptr<coro::acceptor>> one;

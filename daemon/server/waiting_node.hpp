@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/config.hpp"
-#include "daemon/admin/admin_socket.hpp"
+#include "daemon/api/admin_socket.hpp"
 #include "daemon/server/early_server.hpp"
 #include "daemon/server/security.hpp"
 
@@ -37,8 +37,8 @@ class waiting_node {
   std::string reason_ = "it asks the other members";
   bool awaits_founders_ = false;
 
-  admin::admins allowed_;
-  std::unique_ptr<admin::admin_socket> socket_;
+  api::admins allowed_;
+  std::unique_ptr<api::admin_socket> socket_;
   std::optional<early_server> probes_;
   std::optional<early_server> admins_;
 };

@@ -3,7 +3,7 @@
 #include "coro/clock.hpp"
 #include "coro/loop.hpp"
 #include "daemon/api/client_port.hpp"
-#include "daemon/api/diagnostics.hpp"
+#include "daemon/api/session/diagnostics.hpp"
 #include "daemon/node/node.hpp"
 
 #include <atomic>

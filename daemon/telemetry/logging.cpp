@@ -1,7 +1,7 @@
 #include "daemon/telemetry/logging.hpp"
 
 #include "config/etcd_words.hpp"
-#include "daemon/phrases/plain_line.hpp"
+#include "config/phrases/plain_line.hpp"
 
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>

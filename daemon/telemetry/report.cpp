@@ -1,8 +1,8 @@
 #include "daemon/telemetry/report.hpp"
 
-#include "daemon/api/call_counts.hpp"
-#include "daemon/api/etcd/grpc_status.hpp"
-#include "daemon/api/etcd/methods.hpp"
+#include "daemon/api/etcd/calls/methods.hpp"
+#include "daemon/api/etcd/encoding/grpc_status.hpp"
+#include "daemon/api/session/call_counts.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "consensus/storage/wal.hpp"
-#include "daemon/api/session_metrics.hpp"
+#include "daemon/api/session/session_metrics.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/node/common/measuring/group_metrics.hpp"
 #include "daemon/node/keyspace/keyspace_set.hpp"

@@ -1,6 +1,6 @@
 #include "daemon/telemetry/service_manager.hpp"
 
-#include "daemon/phrases/plain_line.hpp"
+#include "config/phrases/plain_line.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -1,9 +1,8 @@
 # The targets of this folder.
 add_subdirectory(kv)
-add_subdirectory(ledger)
 add_subdirectory(client)
 add_subdirectory(health)
-add_subdirectory(link)
+add_subdirectory(replication)
 add_subdirectory(node)
 add_subdirectory(fixture)
 add_subdirectory(archive)

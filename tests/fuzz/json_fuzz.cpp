@@ -1,7 +1,7 @@
 // etcd's API in JSON: messages do not depend on how the bytes are split, and any answer can be written as JSON.
 #include "consensus/types/invariant.hpp"
-#include "daemon/api/etcd/grpc_text.hpp"
-#include "daemon/api/etcd/json_call.hpp"
+#include "daemon/api/etcd/calls/json_call.hpp"
+#include "daemon/api/etcd/encoding/grpc_text.hpp"
 #include "tests/fuzz/input.hpp"
 
 #include <array>

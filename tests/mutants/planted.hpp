@@ -141,7 +141,7 @@ enum class bug : std::uint8_t {
   // daemon/client
   call_written_unsent, ///< a request is reported as not sent though it was written to the connection
 
-  // daemon/link
+  // daemon/replication/link
   mark_apart,         ///< the mark is written after the changes, not with them
   jump_unconditional, ///< a jump does not compare the mark
   resume_late,        ///< a link continues one revision after the one that it needs

@@ -2,9 +2,9 @@
 
 #include "coro/task_group.hpp"
 #include "daemon/api/client_port.hpp"
-#include "daemon/link/links.hpp"
 #include "daemon/node/common/members/process_reports.hpp"
 #include "daemon/node/node.hpp"
+#include "daemon/replication/link/links.hpp"
 #include "daemon/server/routes_file.hpp"
 #include "tests/sim/edited_file.hpp"
 #include "tests/sim/plan.hpp"

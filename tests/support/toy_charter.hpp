@@ -2,8 +2,8 @@
 
 #include "consensus/hotstuff/codec.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/ledger/batch_body.hpp"
-#include "daemon/ledger/charter.hpp"
+#include "daemon/node/hotstuff/ledger/batch_body.hpp"
+#include "daemon/node/hotstuff/ledger/charter.hpp"
 #include "tests/support/toy_crypto.hpp"
 
 #include <cstddef>

@@ -3,8 +3,8 @@
 #include "coro/loop.hpp"
 #include "coro/task.hpp"
 #include "daemon/api/auth/keyspace_pass.hpp"
-#include "daemon/api/keyspace_route.hpp"
-#include "daemon/api/tenant_shares.hpp"
+#include "daemon/api/auth/keyspace_route.hpp"
+#include "daemon/api/budget/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
 

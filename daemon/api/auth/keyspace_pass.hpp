@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/api/auth/route_rules.hpp"
-#include "daemon/api/tenant_shares.hpp"
+#include "daemon/api/budget/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
 

@@ -1,6 +1,6 @@
 #include "daemon/api/auth/route_rules.hpp"
 
-#include "daemon/api/keyspace_route.hpp"
+#include "daemon/api/auth/keyspace_route.hpp"
 
 #include <algorithm>
 #include <cstddef>

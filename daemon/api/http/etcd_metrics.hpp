@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/emulated.hpp"
+#include "daemon/api/session/emulated.hpp"
 #include "daemon/protocol/metrics.hpp"
 
 #include <functional>

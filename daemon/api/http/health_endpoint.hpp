@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/api/http_routes.hpp"
-#include "daemon/api/service.hpp"
+#include "daemon/api/http/http_routes.hpp"
+#include "daemon/api/session/service.hpp"
 
 #include <cstdint>
 #include <string>

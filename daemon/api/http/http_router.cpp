@@ -1,7 +1,7 @@
 #include "daemon/api/http/http_router.hpp"
 
-#include "daemon/api/keyspace_route.hpp"
-#include "daemon/api/web_rules.hpp"
+#include "daemon/api/auth/keyspace_route.hpp"
+#include "daemon/api/http/web_rules.hpp"
 
 namespace quorumd::api {
 namespace {

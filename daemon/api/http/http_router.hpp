@@ -1,10 +1,10 @@
 #pragma once
 
 #include "daemon/api/http/health_endpoint.hpp"
+#include "daemon/api/http/http_routes.hpp"
 #include "daemon/api/http/metrics_endpoint.hpp"
 #include "daemon/api/http/pprof_endpoint.hpp"
-#include "daemon/api/http_routes.hpp"
-#include "daemon/api/service.hpp"
+#include "daemon/api/session/service.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "daemon/api/diagnostics.hpp"
-#include "daemon/api/http_routes.hpp"
-#include "daemon/api/service.hpp"
+#include "daemon/api/http/http_routes.hpp"
+#include "daemon/api/session/diagnostics.hpp"
+#include "daemon/api/session/service.hpp"
 
 #include <cstdint>
 

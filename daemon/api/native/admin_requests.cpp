@@ -1,9 +1,9 @@
 #include "daemon/api/native/admin_requests.hpp"
 
-#include "daemon/api/cluster_admin.hpp"
 #include "daemon/api/native/required_right.hpp"
 #include "daemon/api/native/site_reports.hpp"
-#include "daemon/link/marks/copy_report.hpp"
+#include "daemon/api/session/cluster_admin.hpp"
+#include "daemon/replication/link/marks/copy_report.hpp"
 #include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
 

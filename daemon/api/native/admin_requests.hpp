@@ -2,7 +2,7 @@
 
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/native/direct_replies.hpp"
-#include "daemon/api/service.hpp"
+#include "daemon/api/session/service.hpp"
 #include "daemon/node/common/members/cluster_view.hpp"
 #include "daemon/protocol/protocol.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/service.hpp"
+#include "daemon/api/session/service.hpp"
 #include "daemon/protocol/protocol.hpp"
 #include "wire/byte_buffer.hpp"
 

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "daemon/api/auth/invitations.hpp"
-#include "daemon/api/connection.hpp"
-#include "daemon/api/diagnostics.hpp"
-#include "daemon/api/memory_queue.hpp"
+#include "daemon/api/budget/memory_queue.hpp"
 #include "daemon/api/native/admin_requests.hpp"
 #include "daemon/api/native/diagnostic_requests.hpp"
 #include "daemon/api/native/direct_replies.hpp"
 #include "daemon/api/native/watch_requests.hpp"
+#include "daemon/api/session/connection.hpp"
+#include "daemon/api/session/diagnostics.hpp"
 #include "daemon/protocol/protocol.hpp"
 #include "wire/frame.hpp"
 

@@ -1,9 +1,9 @@
 #include "daemon/api/native/site_reports.hpp"
 
-#include "daemon/api/cluster_admin.hpp"
+#include "daemon/api/session/cluster_admin.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/ledger/charter.hpp"
-#include "daemon/link/marks/fleet.hpp"
+#include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/replication/link/marks/fleet.hpp"
 
 #include <algorithm>
 #include <span>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/api/reply_outbox.hpp"
-#include "daemon/api/service.hpp"
+#include "daemon/api/session/reply_outbox.hpp"
+#include "daemon/api/session/service.hpp"
 #include "daemon/node/state/watches.hpp"
 #include "daemon/protocol/protocol.hpp"
 

@@ -1,6 +1,7 @@
 #include "daemon/cli/cluster/status_command.hpp"
 
 #include "config/exit_codes.hpp"
+#include "config/phrases/plain_line.hpp"
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
@@ -12,7 +13,6 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/health/assessment.hpp"
 #include "daemon/health/cluster_notes.hpp"
-#include "daemon/phrases/plain_line.hpp"
 
 #include <algorithm>
 #include <array>

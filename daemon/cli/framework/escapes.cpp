@@ -1,8 +1,8 @@
 #include "daemon/cli/framework/escapes.hpp"
 
+#include "config/phrases/plain_line.hpp"
 #include "config/utf8.hpp"
 #include "consensus/types/hex.hpp"
-#include "daemon/phrases/plain_line.hpp"
 
 #include <absl/strings/escaping.h>
 

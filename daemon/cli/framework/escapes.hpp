@@ -1,7 +1,7 @@
 #pragma once
 
+#include "config/phrases/phrases.hpp"
 #include "daemon/cli/framework/command_error.hpp"
-#include "daemon/phrases/phrases.hpp"
 
 #include <cstdint>
 #include <optional>

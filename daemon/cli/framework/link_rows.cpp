@@ -3,7 +3,7 @@
 #include "coro/utc.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/link/marks/copy_report.hpp"
+#include "daemon/replication/link/marks/copy_report.hpp"
 
 #include <optional>
 #include <vector>

@@ -1,7 +1,7 @@
 #include "daemon/cli/framework/manual.hpp"
 
 #include "config/keys.hpp"
-#include "daemon/version/version.hpp"
+#include "daemon/server/version/version.hpp"
 
 #include <absl/strings/ascii.h>
 

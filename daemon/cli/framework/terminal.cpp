@@ -1,9 +1,9 @@
 #include "daemon/cli/framework/terminal.hpp"
 
 #include "config/exit_codes.hpp"
+#include "config/phrases/plain_line.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/redaction.hpp"
-#include "daemon/phrases/plain_line.hpp"
 #include "daemon/telemetry/logging.hpp"
 
 #include <sys/ioctl.h>

@@ -1,4 +1,4 @@
-#include "daemon/version/version.hpp"
+#include "daemon/server/version/version.hpp"
 
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/json_output.hpp"

@@ -8,7 +8,7 @@
 #include "daemon/cli/framework/target.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/mirror_question.hpp"
-#include "daemon/mirror/mirror.hpp"
+#include "daemon/replication/mirror/mirror.hpp"
 #include "wire/tls/client_network.hpp"
 
 #include <cmath>

@@ -1,7 +1,7 @@
 #include "daemon/cli/keys/mirror_question.hpp"
 
 #include "daemon/cli/framework/escapes.hpp"
-#include "daemon/mirror/key_span.hpp"
+#include "daemon/replication/mirror/key_span.hpp"
 
 namespace quorumd::cli {
 namespace {

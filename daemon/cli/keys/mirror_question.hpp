@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/mirror/mirror.hpp"
+#include "daemon/replication/mirror/mirror.hpp"
 
 #include <optional>
 #include <string>

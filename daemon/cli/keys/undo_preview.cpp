@@ -4,7 +4,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
-#include "daemon/mirror/mark.hpp"
+#include "daemon/replication/mirror/mark.hpp"
 
 namespace quorumd::cli {
 

@@ -1,11 +1,11 @@
 #include "config/exit_codes.hpp"
+#include "config/phrases/plain_line.hpp"
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/ca_folder.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/phrases/plain_line.hpp"
 #include "wire/tls/authority.hpp"
 #include "wire/tls/pem.hpp"
 

@@ -11,8 +11,8 @@
 #include "daemon/cli/local/srv_discovery.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/daemon.hpp"
+#include "daemon/server/version/version.hpp"
 #include "daemon/telemetry/logging.hpp"
-#include "daemon/version/version.hpp"
 #include "wire/tls/authority.hpp"
 #include "wire/tls/pem.hpp"
 

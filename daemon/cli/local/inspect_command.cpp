@@ -1,4 +1,5 @@
 #include "config/exit_codes.hpp"
+#include "config/phrases/plain_line.hpp"
 #include "consensus/storage/inspect.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "daemon/cli/framework/commands.hpp"
@@ -9,7 +10,6 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/etcd_files/bolt_reader.hpp"
 #include "daemon/etcd_files/etcd_import.hpp"
-#include "daemon/phrases/plain_line.hpp"
 
 #include <cstdio>
 #include <utility>

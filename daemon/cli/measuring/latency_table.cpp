@@ -1,9 +1,9 @@
 #include "daemon/cli/measuring/latency_table.hpp"
 
+#include "config/phrases/plain_line.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/health/rows.hpp"
-#include "daemon/phrases/plain_line.hpp"
 
 #include <algorithm>
 #include <cmath>

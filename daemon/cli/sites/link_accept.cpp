@@ -4,8 +4,8 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/sites/site_accounts.hpp"
-#include "daemon/ledger/charter.hpp"
-#include "daemon/link/marks/mark.hpp"
+#include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/replication/link/marks/mark.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -6,8 +6,8 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/kv/copies.hpp"
-#include "daemon/link/marks/fleet.hpp"
-#include "daemon/link/marks/mark.hpp"
+#include "daemon/replication/link/marks/fleet.hpp"
+#include "daemon/replication/link/marks/mark.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -12,3 +12,4 @@ quorumd_library(node_hotstuff
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 target_link_libraries(quorumd_node_hotstuff PRIVATE PkgConfig::SODIUM)
+add_subdirectory(ledger)

@@ -1,10 +1,10 @@
 #include "daemon/node/hotstuff/hotstuff_cluster.hpp"
 
+#include "config/phrases/phrases.hpp"
 #include "consensus/types/hex.hpp"
 #include "daemon/health/member_conditions.hpp"
-#include "daemon/ledger/succession.hpp"
+#include "daemon/node/hotstuff/ledger/succession.hpp"
 #include "daemon/node/hotstuff/own_quota.hpp"
-#include "daemon/phrases/phrases.hpp"
 
 #include <algorithm>
 #include <chrono>

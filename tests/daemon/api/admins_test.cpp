@@ -1,10 +1,10 @@
-#include "daemon/admin/admin_socket.hpp"
+#include "daemon/api/admin_socket.hpp"
 
 #include <doctest/doctest.h>
 
 #include <unistd.h>
 
-using quorumd::admin::admins;
+using quorumd::api::admins;
 using quorumd::kv::admin_level;
 
 // Root, the daemon's own user, and users who are named themselves or through one of their groups may use the admin

@@ -1,4 +1,4 @@
-#include "daemon/api/web_rules.hpp"
+#include "daemon/api/http/web_rules.hpp"
 #include "tests/cluster/raw_client.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"

@@ -1,5 +1,5 @@
-#include "daemon/api/keyspace_route.hpp"
-#include "daemon/api/tenant_shares.hpp"
+#include "daemon/api/auth/keyspace_route.hpp"
+#include "daemon/api/budget/tenant_shares.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "daemon/api/traffic_sketch.hpp"
+#include "daemon/api/session/traffic_sketch.hpp"
 
 #include <doctest/doctest.h>
 

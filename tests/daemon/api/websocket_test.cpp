@@ -1,4 +1,4 @@
-#include "daemon/api/http/websocket.hpp"
+#include "daemon/api/etcd/transport/websocket.hpp"
 
 #include <doctest/doctest.h>
 

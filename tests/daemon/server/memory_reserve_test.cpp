@@ -1,4 +1,4 @@
-#include "daemon/profile/memory_reserve.hpp"
+#include "daemon/telemetry/profile/memory_reserve.hpp"
 
 #include <doctest/doctest.h>
 

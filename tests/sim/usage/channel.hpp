@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/etcd/methods.hpp"
+#include "daemon/api/etcd/calls/methods.hpp"
 #include "tests/sim/client_host.hpp"
 #include "tests/sim/etcd/line.hpp"
 

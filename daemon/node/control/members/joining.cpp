@@ -1,6 +1,6 @@
 #include "daemon/node/control/members/joining.hpp"
 
-#include "daemon/phrases/phrases.hpp"
+#include "config/phrases/phrases.hpp"
 #include "wire/handshake.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "daemon/node/keyspace/upkeep/feature_reports.hpp"
 
-#include "daemon/phrases/phrases.hpp"
-#include "daemon/phrases/plain_line.hpp"
+#include "config/phrases/phrases.hpp"
+#include "config/phrases/plain_line.hpp"
 
 #include <algorithm>
 #include <chrono>

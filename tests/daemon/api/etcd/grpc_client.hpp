@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/etcd/grpc_status.hpp"
+#include "daemon/api/etcd/encoding/grpc_status.hpp"
 #include "tests/cluster/raw_client.hpp"
 
 #include <google/protobuf/message_lite.h>

@@ -1,4 +1,4 @@
-#include "daemon/api/guest_status.hpp"
+#include "daemon/api/auth/guest_status.hpp"
 #include "tests/daemon/api/etcd/rights_rig.hpp"
 
 #include "health.pb.h"

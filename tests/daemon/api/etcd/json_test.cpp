@@ -1,6 +1,6 @@
-#include "daemon/api/etcd/json_call.hpp"
+#include "daemon/api/etcd/calls/json_call.hpp"
 
-#include "daemon/api/etcd/grpc_text.hpp"
+#include "daemon/api/etcd/encoding/grpc_text.hpp"
 #include "tests/daemon/api/etcd/grpc_client.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"

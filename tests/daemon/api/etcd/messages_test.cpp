@@ -1,8 +1,8 @@
-#include "daemon/api/etcd/grpc_status.hpp"
-#include "daemon/api/etcd/grpc_text.hpp"
-#include "daemon/api/etcd/methods.hpp"
-#include "daemon/api/etcd/requests.hpp"
-#include "daemon/api/etcd/responses.hpp"
+#include "daemon/api/etcd/calls/methods.hpp"
+#include "daemon/api/etcd/encoding/grpc_status.hpp"
+#include "daemon/api/etcd/encoding/grpc_text.hpp"
+#include "daemon/api/etcd/encoding/requests.hpp"
+#include "daemon/api/etcd/encoding/responses.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/store.hpp"
 

@@ -1,4 +1,4 @@
-#include "daemon/api/etcd/multi_step_call.hpp"
+#include "daemon/api/etcd/calls/multi_step_call.hpp"
 #include "tests/daemon/api/etcd/grpc_client.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"

@@ -1,5 +1,5 @@
-#include "daemon/api/etcd/json_gateway.hpp"
-#include "daemon/api/etcd/open_calls.hpp"
+#include "daemon/api/etcd/calls/open_calls.hpp"
+#include "daemon/api/etcd/transport/json_gateway.hpp"
 #include "daemon/api/http/http_router.hpp"
 #include "tests/daemon/api/etcd/served_rig.hpp"
 

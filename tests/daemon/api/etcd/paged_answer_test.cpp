@@ -1,8 +1,8 @@
-#include "daemon/api/etcd/paged_answer.hpp"
+#include "daemon/api/etcd/encoding/paged_answer.hpp"
 
-#include "daemon/api/etcd/json_pieces.hpp"
-#include "daemon/api/etcd/responses.hpp"
-#include "daemon/api/etcd/staging.hpp"
+#include "daemon/api/etcd/encoding/json_pieces.hpp"
+#include "daemon/api/etcd/encoding/responses.hpp"
+#include "daemon/api/etcd/encoding/staging.hpp"
 
 #include "rpc.pb.h"
 

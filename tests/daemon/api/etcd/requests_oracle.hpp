@@ -6,7 +6,7 @@
 
 #include "rpc.pb.h"
 
-/// Translates messages that protobuf has parsed. The results of daemon/api/etcd/requests must be equal.
+/// Translates messages that protobuf has parsed. The results of daemon/api/etcd/encoding/requests must be equal.
 namespace quorumd::testing::oracle {
 
 [[nodiscard]] client::range_read read_of(const etcdserverpb::RangeRequest& r);

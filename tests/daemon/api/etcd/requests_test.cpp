@@ -1,5 +1,5 @@
-#include "daemon/api/etcd/message_reader.hpp"
-#include "daemon/api/etcd/requests.hpp"
+#include "daemon/api/etcd/encoding/message_reader.hpp"
+#include "daemon/api/etcd/encoding/requests.hpp"
 #include "tests/daemon/api/etcd/requests_oracle.hpp"
 #include "tests/sim/prng.hpp"
 

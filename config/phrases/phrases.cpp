@@ -1,0 +1,118 @@
+#include "config/phrases/phrases.hpp"
+
+#include "config/phrases/plain_line.hpp"
+#include "config/utf8.hpp"
+#include "consensus/types/hex.hpp"
+
+#include <absl/time/time.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cstdio>
+
+namespace quorumd::phrases {
+namespace {
+
+std::uint8_t byte_at(std::string_view s, std::size_t i) {
+  return static_cast<std::uint8_t>(s[i]);
+}
+
+std::string scaled(double value, double step, std::span<const char* const> units) {
+  std::size_t unit = 0;
+  while (value >= step * 0.9995 && unit + 1 < units.size()) {
+    value /= step;
+    ++unit;
+  }
+  char text[32];
+  const int decimals = unit == 0 || value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2;
+  std::snprintf(text, sizeof text, "%.*f%s", decimals, value, units[unit]);
+  return text;
+}
+
+} // namespace
+
+void append_escaped(std::string& out, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const std::uint8_t c = byte_at(bytes, 0);
+    std::size_t n = 1;
+    if (c == '\t') {
+      out += "\\t";
+    } else if (c == '\n') {
+      out += "\\n";
+    } else if (c == '\\') {
+      out += "\\\\";
+    } else if (c < 0x20 || c == 0x7f || config::character_bytes(bytes) == 0) {
+      append_hex_escape(out, c);
+    } else if (c == 0xc2 && byte_at(bytes, 1) < 0xa0) { // C1: terminals obey these control characters too
+      n = 2;
+      append_hex_escape(out, c);
+      append_hex_escape(out, byte_at(bytes, 1));
+    } else {
+      n = config::character_bytes(bytes);
+      out.append(bytes.substr(0, n));
+    }
+    bytes.remove_prefix(n);
+  }
+}
+
+std::string escaped_text(std::string_view bytes) {
+  std::string out;
+  append_escaped(out, bytes);
+  return plain_line(out);
+}
+
+std::string shell_word(std::string_view text) {
+  const auto is_plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+           std::string_view("._-:/=@%+,[]").find(c) != std::string_view::npos;
+  };
+  if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
+  std::string out = "'";
+  for (const char c : plain_line(text)) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return out + "'";
+}
+
+std::string grouped(std::uint64_t number) {
+  std::string digits = std::to_string(number);
+  for (std::size_t at = digits.size(); at > 3; at -= 3) digits.insert(at - 3, 1, ',');
+  return digits;
+}
+
+std::string counted(std::uint64_t number, std::string_view noun) {
+  std::string out = grouped(number) + " ";
+  out += noun;
+  if (number != 1) out += 's';
+  return out;
+}
+
+std::string listed(std::span<const std::string> names) {
+  std::string out;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (i != 0) out += i + 1 == names.size() ? " and " : ", ";
+    append_escaped(out, names[i]);
+  }
+  return out;
+}
+
+std::string time_since(std::uint64_t then_ms, std::uint64_t now_ms) {
+  const std::uint64_t seconds = (now_ms - std::min(then_ms, now_ms)) / 1000;
+  return seconds == 0 ? "0s" : absl::FormatDuration(absl::Seconds(seconds));
+}
+
+std::string short_time(double nanoseconds) {
+  static constexpr std::array<const char*, 4> units{"ns", "us", "ms", "s"};
+  return scaled(nanoseconds, 1000, units);
+}
+
+std::string short_number(double number) {
+  static constexpr std::array<const char*, 4> units{"", "k", "M", "G"};
+  return scaled(number, 1000, units);
+}
+
+std::string short_bytes(double bytes) {
+  static constexpr std::array<const char*, 5> units{"B", "KiB", "MiB", "GiB", "TiB"};
+  return scaled(bytes, 1024, units);
+}
+
+} // namespace quorumd::phrases

@@ -1,1 +1,0 @@
-quorumd_library(admin SOURCES admin_socket.cpp USES quorumd_kv quorumd_coro)

@@ -1,0 +1,71 @@
+#pragma once
+
+#include "daemon/api/etcd/calls/call_output.hpp"
+#include "daemon/api/etcd/calls/call_request.hpp"
+#include "daemon/api/etcd/calls/call_table.hpp"
+#include "daemon/api/etcd/encoding/event_encoder.hpp"
+#include "daemon/api/session/service.hpp"
+
+#include <google/protobuf/arena.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace quorumd::api::etcd {
+
+/// Cuts the bytes of calls into messages, and passes each to its service (services.hpp). While the client has no room
+/// for more requests, calls wait here in their order. Belongs to the connection's loop.
+class call_intake {
+ public:
+  call_intake(service& s, call_table& calls, call_output& output, event_encoder& events)
+      : service_(s)
+      , calls_(calls)
+      , output_(output)
+      , context_{.service = s, .output = output, .events = events, .arena = arena_} {}
+
+  void data(call& c, std::span<const std::byte> bytes);
+  /// The request is complete.
+  void whole(call& c);
+  /// The command of a call in the stage `trial` was answered.
+  void end_trial(call& c, bool is_too_large);
+  /// Frees the messages that were passed on.
+  void end_of_read() { arena_.Reset(); }
+  /// The calls whose request is incomplete and has not continued for so long.
+  [[nodiscard]] std::vector<std::int32_t> late(coro::time_point now, coro::duration patience) const;
+
+  [[nodiscard]] bool has_waiting() const { return !waiting_.empty(); }
+  /// Continues waiting calls while there is room.
+  void take_waiting();
+  /// Empties the queue, and ends those of its calls that hold no place.
+  void refuse_waiting(const grpc_status& s);
+  /// Empties the queue, because the client has left.
+  void forget_waiting() { waiting_.clear(); }
+
+ private:
+  /// Whether there is memory and a place for one more request.
+  [[nodiscard]] bool may_take() const {
+    return service_.budget().may_ask() && service_.admission().has_place() &&
+           !service_.admission().awaits_its_standing();
+  }
+  void wait(call& c);
+  /// False: the call was refused.
+  [[nodiscard]] bool start(call& c);
+  [[nodiscard]] std::optional<grpc_status> admit(call& c);
+  void take_unary(call& c);
+  void take_only_message(call& c);
+  /// `in_turn`: the calls that waited before this one were served.
+  void take_stream(call& c, bool in_turn = false);
+
+  service& service_;
+  call_table& calls_;
+  call_output& output_;
+  google::protobuf::Arena arena_;
+  const call_context context_;
+  std::deque<std::int32_t> waiting_;
+};
+
+} // namespace quorumd::api::etcd

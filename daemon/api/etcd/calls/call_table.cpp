@@ -1,0 +1,110 @@
+#include "daemon/api/etcd/calls/call_table.hpp"
+
+#include "daemon/api/etcd/encoding/grpc_text.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace quorumd::api::etcd {
+namespace {
+
+/// The buffer of a closed call is kept if it is not larger.
+constexpr std::size_t spare_body_max = 1024;
+/// The memory of a call with its HTTP/2 stream. It counts for calls that last, and for others if a connection has more
+/// than calls_uncharged.
+constexpr std::size_t call_bytes = 1024;
+constexpr std::size_t calls_uncharged = 1000;
+constexpr std::size_t guests_calls_uncharged = 100;
+
+} // namespace
+
+call_table::~call_table() {
+  for (auto& [id, c] : calls_) charge(c, call_charge::none);
+  service_.memory().requests.give(body_bytes_);
+}
+
+call& call_table::open(std::int32_t id) {
+  auto spare = spare_.take();
+  if (spare) spare->key() = id;
+  call& c = spare ? calls_.insert(std::move(*spare)).position->second : calls_[id];
+  c.id = id;
+  c.began = c.since = service_.read_at();
+  c.head.by = service_.options().own;
+  return c;
+}
+
+std::optional<grpc_status> call_table::admit(call& c) {
+  const std::size_t uncharged = service_.rights().guest().is_guest() ? guests_calls_uncharged : calls_uncharged;
+  if (calls_.size() - lasting_ <= uncharged) return std::nullopt;
+  charge(c, call_charge::request);
+  if (service_.budget().left_in(service_.memory().requests) == 0) return no_room_for_request();
+  return std::nullopt;
+}
+
+/// Calls that last may use only a part of a connection's streams, so that short calls always find one.
+std::optional<grpc_status> call_table::admit_lasting(call& c) {
+  const std::size_t streams = service_.options().streams_max;
+  if (lasting_ >= streams - std::max<std::size_t>(streams / 8, 1))
+    return grpc_status{grpc_code::resource_exhausted,
+                       "etcdserver: this connection has " + std::to_string(lasting_) +
+                           " watches and other long calls, as many as limits.streams_per_connection_max "
+                           "allows; use another connection for more"};
+  if (service_.rights().guest().is_guest() && service_.budget().left_in(service_.memory().watches) < call_bytes)
+    return no_room_for_guests();
+  charge(c, call_charge::lasting);
+  return std::nullopt;
+}
+
+void call_table::charge(call& c, call_charge to) {
+  shared_memory& memory = service_.memory();
+  const call_charge from = std::exchange(c.charge, to);
+  if (from == call_charge::request) memory.requests.give(call_bytes);
+  if (from == call_charge::lasting) {
+    memory.watches.give(call_bytes);
+    --lasting_;
+  }
+  if (to == call_charge::request) memory.requests.take(call_bytes);
+  if (to == call_charge::lasting) {
+    memory.watches.take(call_bytes);
+    ++lasting_;
+  }
+}
+
+void call_table::close(call& c) {
+  drop_body(c);
+  charge(c, call_charge::none);
+  auto node = calls_.extract(c.id);
+  std::string body = std::move(node.mapped().body);
+  node.mapped() = {};
+  if (body.capacity() <= spare_body_max) node.mapped().body = std::move(body);
+  spare_.give(std::move(node));
+}
+
+std::optional<grpc_status> call_table::append(call& c, std::span<const std::byte> bytes) {
+  const std::size_t most = message_bytes_max(service_.options()) + prefix_bytes;
+  if (const std::size_t received = c.body.size() + bytes.size(); received > most) {
+    drop_body(c);
+    return grpc_status{grpc_code::resource_exhausted, "grpc: received message larger than max (" +
+                                                          std::to_string(received) + " vs. " +
+                                                          std::to_string(most - prefix_bytes) + ")"};
+  }
+  // Incomplete requests have a limit for each client, and one for all clients.
+  if (body_bytes_ + bytes.size() > service_.options().queue_bytes_max / 2 + most ||
+      !service_.budget().has_room_for(bytes.size(), body_bytes_)) {
+    drop_body(c);
+    return no_room_for_request();
+  }
+  c.body.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+  body_bytes_ += bytes.size();
+  service_.memory().requests.take(bytes.size());
+  return std::nullopt;
+}
+
+void call_table::consume(call& c, std::size_t bytes) {
+  c.body.erase(0, bytes);
+  body_bytes_ -= bytes;
+  service_.memory().requests.give(bytes);
+}
+
+} // namespace quorumd::api::etcd

@@ -1,0 +1,117 @@
+#include "daemon/api/session/reply_outbox.hpp"
+
+#include "daemon/node/keyspace/keyspace.hpp"
+#include "daemon/replication/link/marks/copy_report.hpp"
+
+#include <utility>
+
+namespace quorumd::api {
+namespace {
+
+void move_replies(wire::byte_buffer& from, wire::byte_buffer& to) {
+  if (to.empty())
+    to.swap(from);
+  else
+    to.append(from.bytes());
+  from.clear();
+}
+
+} // namespace
+
+/// The group keeps the revision of a list for its later pages. A client that has left asks for none.
+template <class Reply>
+void reply_outbox::encode_or_drop(const node::reply_to& to, const Reply& r) {
+  if (gone_) return session_.node.the_keyspace().answer_ended(node::answer_id::of(to));
+  // As text, because the error names the home, and earlier clients do not know these codes.
+  if (!r && r.error().code() >= kv::errc::is_copy) [[unlikely]]
+    return encoder_->encode(staged_, to, node::request_errc::refused,
+                            link::explain(r.error(), session_.node.the_keyspace().store()), {});
+  encoder_->encode(staged_, to, r);
+}
+
+void reply_outbox::wrote(const node::reply_to& to, const kv::result<kv::reply>& r) {
+  if (r) log_.wrote(to, *r);
+  if (const std::size_t more = node::unreserved_bytes(to, r); more != 0) {
+    if (session_.memory.replies.is_overdrawn()) {
+      session_.node.the_keyspace().answer_ended(node::answer_id::of(to));
+      return failed(to, node::request_errc::unknown, wire::reply_dropped);
+    }
+    replies_.expect(more);
+  }
+  const std::size_t before = staged_.size();
+  encode_or_drop(to, r);
+  answer_made(to, before, !r);
+}
+
+void reply_outbox::ranged(const node::reply_to& to, const kv::result<kv::range_reply>& r) {
+  const std::size_t before = staged_.size();
+  encode_or_drop(to, r);
+  answer_made(to, before, !r);
+}
+
+void reply_outbox::failed(const node::reply_to& to, node::request_errc why, std::string_view detail) {
+  const std::string_view text = detail.empty() ? node::describe(why) : detail;
+  if (detail == wire::reply_dropped) ++staged_answers_.dropped; // here or by the leader
+  const bool elsewhere = why == node::request_errc::not_leader;
+  const std::string_view leader =
+      elsewhere ? session_.node.the_keyspace().cluster().leader_address() : std::string_view();
+  const std::size_t before = staged_.size();
+  if (!gone_) encoder_->encode(staged_, to, why, text, leader);
+  answer_made(to, before, true);
+}
+
+/// Called exactly once for each request, even if its client has left.
+void reply_outbox::answer_made(const node::reply_to& to, std::size_t staged_before, bool failed) {
+  if (to.slot == lasting_slot) {
+    session_.memory.watches.give(to.held_bytes);
+    ++staged_answers_.lasting;
+    return;
+  }
+  log_.answered(to, staged_.size() - staged_before, failed);
+  replies_.unreserve(to.reserved);
+  ++staged_answers_.requests;
+  staged_answers_.request_bytes += to.held_bytes;
+}
+
+bool reply_outbox::has_room(const node::reply_to& to) const {
+  if (to.continues) return session_.memory.replies.left() != 0; // page_sender bounds this client's pages
+  return replies_.has_room(staged_.size());
+}
+
+bool reply_outbox::has_spare_room(const node::reply_to& to, std::size_t bytes) const {
+  if (to.continues) return false;
+  if (bytes <= node::small_reply_bytes) return replies_.has_headroom_for(staged_.size(), bytes);
+  return replies_.has_room(staged_.size(), reply_account::kind::pageable);
+}
+
+void reply_outbox::flush() {
+  replies_.settle(staged_.size());
+  const coro::time_point now = session_.loop.now();
+  const trace_list traces = log_.flush(now);
+  {
+    const std::lock_guard lock(mutex_);
+    const answered more = std::exchange(staged_answers_, {});
+    flushed_answers_.requests += more.requests;
+    flushed_answers_.request_bytes += more.request_bytes;
+    flushed_answers_.lasting += more.lasting;
+    flushed_answers_.dropped += more.dropped;
+    flushed_answers_.bytes += staged_.size();
+    flushed_answers_.traces.prepend(traces);
+    move_replies(staged_, flushed_);
+    if (std::exchange(notified_, true)) return;
+    flushed_answers_.made_at = now;
+  }
+  if (session_.loop.here())
+    session_.connection.replies_came();
+  else
+    session_.loop.post([this] { session_.connection.replies_came(); });
+}
+
+answered reply_outbox::take(wire::byte_buffer& out) {
+  const std::lock_guard lock(mutex_);
+  move_replies(flushed_, out);
+  notified_ = false;
+  return std::exchange(flushed_answers_, {});
+}
+
+} // namespace quorumd::api

@@ -1,0 +1,137 @@
+#pragma once
+
+#include "consensus/types/chunk.hpp"
+#include "coro/loop.hpp"
+#include "daemon/api/auth/early_writes.hpp"
+#include "daemon/api/session/access_control.hpp"
+#include "daemon/api/session/admission_control.hpp"
+#include "daemon/api/session/memory_budget.hpp"
+#include "daemon/api/session/reply_outbox.hpp"
+#include "daemon/api/session/session_context.hpp"
+#include "daemon/kv/command.hpp"
+#include "daemon/node/common/requests/request.hpp"
+#include "daemon/protocol/protocol.hpp"
+#include "wire/byte_buffer.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorumd::api {
+
+/// Builds the group's requests for one client connection of any protocol, and passes those of each read on as one
+/// batch. It owns the connection's rights(), admission(), budget() and outbox(). Belongs to the connection's loop.
+///
+/// Every request that was passed on is answered exactly once, at its deadline at the latest. The service must exist
+/// until then.
+class service {
+ public:
+  struct time_limits {
+    coro::time_point deadline;
+    coro::time_point leader_by;
+  };
+
+  /// `client` is the client's address, for people.
+  service(const session_resources& r, const session_options& o, connection_events& owner, std::string client);
+  /// The protocol calls this before its first request.
+  void attach(protocol_events& protocol, reply_encoder& encoder);
+
+  /// The deadlines of a request. 0 means that the client gave no time.
+  [[nodiscard]] time_limits limits(std::chrono::milliseconds remaining,
+                                   std::chrono::milliseconds leader_wait = {}) const;
+  /// Sets when the bytes of the following requests arrived.
+  void read_at(coro::time_point t) { session_.read_at = t; }
+  [[nodiscard]] coro::time_point read_at() const { return session_.read_at; }
+  /// Bulk requests yield to those of other clients.
+  void yields(bool bulk) { bulk_ = bulk; }
+
+  // Each of these requests is answered once. A refusal may come before the call returns. `by` is the caller, whose
+  // rights are checked later, together with the state.
+  void write(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+             const kv::command& c, const kv::session_call& call = {});
+  /// Compares or sets a password.
+  void password(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+                node::password_request r);
+  /// `urgent` is for health checks: the answer says only that this node can serve reads, not what it stores.
+  void range(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+             const client::range_read& r, bool urgent = false);
+  /// An urgent read of no key, which shows whether linearizable reads work.
+  void check_health(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by);
+  /// Reads whose answers have any size. The reply has the keys for which there is room, and says how much is left
+  /// (kv::range_reply::rest).
+  void list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+            const client::range_read& r, const kv::paging& how);
+  /// The same for a transaction that only reads.
+  void list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+            const kv::command& txn, bool serializable, const kv::paging& how);
+  /// Keeps the history for the answer of a command that follows, until list_answer() or list_ended().
+  void keep_history(std::uint64_t id, const kv::command& c);
+  /// Lists the answer of a command that was applied without its reads (kv/split_answer.hpp). `outcome` must fit it.
+  void list_answer(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by, const kv::command& c,
+                   kv::reply outcome, const kv::paging& how);
+  /// Reads the next page of such an answer, at the revision in `r`. It waits only for memory of all clients, not for
+  /// this client's share, because the answer has begun.
+  void next_page(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by, const client::range_read& r);
+  /// The list is complete, or its client has given up. The group releases its revision.
+  void list_ended(std::uint64_t id);
+  /// Runs `ask` with the group, on the group's loop. `ask` must have reply_outbox::reply() called once.
+  /// The request takes `held` bytes until then. False: it was refused.
+  using question = std::function<void(node::keyspace&, const node::reply_to&)>;
+  /// The caller of a question and the right that it needs. Without that right, the answer is the reason.
+  struct access {
+    node::credentials_ref by;
+    kv::action what;
+    bool linearizable = false;           ///< see node::action_request
+    std::chrono::milliseconds timeout{}; ///< for a member that must catch up first; 0: the default
+  };
+  bool call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask);
+  /// Submits a command at once and ignores its answer.
+  void write_for_nobody(const node::credentials_ref& by, const kv::command& c);
+  /// Passes the gathered requests to the group.
+  void submit();
+  /// Appends the replies that arrived, and frees the places and the memory of their requests.
+  [[nodiscard]] answered take(wire::byte_buffer& out);
+
+  [[nodiscard]] access_control& rights() { return rights_; }
+  [[nodiscard]] admission_control& admission() { return admission_; }
+  [[nodiscard]] memory_budget& budget() { return budget_; }
+  [[nodiscard]] reply_outbox& outbox() { return outbox_; }
+  [[nodiscard]] const session_options& options() const { return session_.options; }
+  [[nodiscard]] const std::string& client() const { return session_.client; }
+  [[nodiscard]] node::keyspace_host& node() const { return session_.node; }
+  [[nodiscard]] coro::loop& loop() const { return session_.loop; }
+  [[nodiscard]] shared_memory& memory() const { return session_.memory; }
+  [[nodiscard]] client_profile& profile() const { return *session_.profile; }
+  [[nodiscard]] session_metrics& metrics() const { return session_.measured; }
+
+ private:
+  [[nodiscard]] bool is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call,
+                             const kv::caller& by);
+  node::read_request& read_transaction(std::uint64_t id, std::uint32_t slot, time_limits until,
+                                       const node::credentials_ref& by, const kv::command& c,
+                                       const kv::session_call& call = {});
+  node::read_request& read_range(const node::reply_to& to, time_limits until, const node::credentials_ref& by,
+                                 const client::range_read& r);
+  void submit_writes();
+  [[nodiscard]] node::reply_to answer(std::uint64_t id, std::uint32_t slot, std::size_t request_bytes,
+                                      const node::credentials_ref& by, const node::request_subject& about = {},
+                                      bool is_write = false);
+
+  session_context session_;
+  reply_outbox outbox_{session_};
+  memory_budget budget_{session_, outbox_.account()};
+  admission_control admission_{session_, budget_, outbox_};
+  access_control rights_{session_, admission_, outbox_};
+  chunk_arena arena_;
+  std::vector<node::write_request> writes_;
+  std::vector<node::read_request> reads_;
+  bool bulk_ = false;
+  /// Null: no write waits.
+  std::shared_ptr<early_writes> early_ = early_writes::for_connection(session_.node, session_.pass);
+};
+
+} // namespace quorumd::api

@@ -1,0 +1,38 @@
+#include "daemon/replication/mirror/mark.hpp"
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+
+namespace quorumd::mirror {
+namespace {
+constexpr std::array phase_names{"copying", "following", "switching", "equal", "leased"};
+constexpr std::string_view shares_leases_word = " shares_leases";
+} // namespace
+
+const char* mark::state_name() const {
+  return phase_names[static_cast<std::size_t>(state)];
+}
+
+std::string mark::text() const {
+  std::ostringstream out;
+  out << state_name() << " revision " << revision << " whole_at " << whole_at << " unix_ms " << unix_ms << " keys "
+      << keys << " source " << source << " write " << write;
+  if (shares_leases && !has_ended()) out << shares_leases_word;
+  return out.str();
+}
+
+std::optional<mark> mark::parse(const std::string& text) {
+  mark m;
+  std::string state;
+  std::string name;
+  std::istringstream(text) >> state >> name >> m.revision >> name >> m.whole_at >> name >> m.unix_ms >> name >>
+      m.keys >> name >> m.source >> name >> m.write;
+  const auto known = std::find(phase_names.begin(), phase_names.end(), state);
+  if (known == phase_names.end()) return std::nullopt;
+  m.state = static_cast<phase>(known - phase_names.begin());
+  m.shares_leases = m.state == phase::leased || text.ends_with(shares_leases_word);
+  return m.text() == text && m.revision >= 0 ? std::optional(m) : std::nullopt;
+}
+
+} // namespace quorumd::mirror

@@ -1,0 +1,388 @@
+#include "daemon/replication/mirror/mirror.hpp"
+
+#include "daemon/replication/mirror/change_feed.hpp"
+#include "daemon/replication/mirror/replica.hpp"
+#include "daemon/replication/mirror/switchover.hpp"
+
+#include <algorithm>
+#include <set>
+#include <span>
+#include <thread>
+
+namespace quorumd::mirror {
+namespace {
+
+using namespace std::chrono_literals;
+using phase = mark::phase;
+
+/// Revisions are merged into one delta up to this size.
+constexpr std::size_t merged_bytes_max = std::size_t{1024} * 1024;
+/// An idle mirror renews the time in its mark this often.
+constexpr std::uint64_t renew_every_ms = 10'000;
+
+std::uint64_t unix_ms(const side& s) {
+  return s.loop.timers().the_clock().calendar_ms();
+}
+
+constexpr const char* gone_back = "the source has gone back to an earlier revision";
+
+/// Whether a lease that `b` grants exists in `a`. A lease changes no revision.
+bool shares_new_lease(remote& a, remote& b) {
+  pb::LeaseGrantRequest grant;
+  grant.set_ttl(61);
+  const auto made = b.call<pb::LeaseGrantResponse>("Lease/LeaseGrant", grant);
+  pb::LeaseTimeToLiveRequest question;
+  question.set_id(made.id());
+  const auto seen = a.call<pb::LeaseTimeToLiveResponse>("Lease/LeaseTimeToLive", question);
+  pb::LeaseRevokeRequest end;
+  end.set_id(made.id());
+  pb::LeaseRevokeResponse ended;
+  (void)b.attempt("Lease/LeaseRevoke", end, ended); // otherwise it expires
+  return seen.grantedttl() == made.ttl();
+}
+
+/// Clusters with the same names have the same id, and in containers they may have the same addresses too.
+bool is_one_cluster(remote& a, remote& b) {
+  const auto addresses = [](remote& r) {
+    const auto list = r.call<pb::MemberListResponse>("Cluster/MemberList", pb::MemberListRequest());
+    std::set<std::string> all;
+    for (const pb::Member& m : list.members()) all.insert(m.clienturls().begin(), m.clienturls().end());
+    return all;
+  };
+  return a.cluster() == b.cluster() && addresses(a) == addresses(b) && shares_new_lease(a, b);
+}
+
+/// Replaces deletions by ranges in which the source has no key at that revision. Returns false once `to` is too large.
+bool add_as_ranges(delta& to, std::span<const std::string* const> names, key_span& source, std::int64_t at,
+                   const replica& copy) {
+  if (names.empty()) return true;
+  const std::string& first = *names.front();
+  const std::string& last = *names.back();
+  if (names.size() == 1 || (copy.may_erase(first, last) && !source.has_between(first, last, at))) {
+    to.add(first, {change::kind::erase, names.size() == 1 ? "" : last + '\0'});
+    return copy.fits(to.size(), to.bytes());
+  }
+  const std::size_t half = names.size() / 2;
+  return add_as_ranges(to, names.first(half), source, at, copy) &&
+         add_as_ranges(to, names.subspan(half), source, at, copy);
+}
+
+/// A copy of all keys also has the leases without keys, if both sides list them.
+bool has_all_leases(key_span& source, replica& copy) {
+  pb::LeaseLeasesResponse wanted;
+  pb::LeaseLeasesResponse there;
+  const auto lists = [](key_span& keys, pb::LeaseLeasesResponse& into) {
+    return keys.cluster().attempt("Lease/LeaseLeases", pb::LeaseLeasesRequest(), into).code == grpc_code::ok;
+  };
+  if (!source.prefix().empty() || !lists(copy.keys(), there) || !lists(source, wanted)) return true;
+  std::set<std::int64_t> ids;
+  for (const pb::LeaseStatus& l : there.leases()) ids.insert(l.id());
+  return std::ranges::all_of(wanted.leases(), [&](const pb::LeaseStatus& l) { return ids.contains(l.id()); });
+}
+
+/// Compares everything that a switch has made equal.
+bool is_still_equal(key_span& source, replica& copy) {
+  for (;; copy.load()) {
+    try {
+      return survey::of({source, source.revision(), copy.keys(), copy.revision()}).is_equal() &&
+             has_all_leases(source, copy);
+    } catch (const start_over&) { // a compaction took one of the revisions
+    }
+  }
+}
+
+/// Carries out the engine's steps through etcd's API.
+class mirroring {
+ public:
+  explicit mirroring(const plan& p)
+      : plan_(p) {}
+
+  standing run() {
+    try {
+      copy_.load();
+      check_start();
+      if (plan_.overwrite) engine_.request_resync();
+      for (;; copy_.load())
+        if (const auto ended = try_to_end()) return *ended;
+    } catch (const objection& o) {
+      throw failure(o.why + ". --overwrite makes the target's keys equal to the source's, and deletes the others");
+    }
+  }
+
+ private:
+  [[nodiscard]] coro::time_point now() const { return plan_.from.loop.now(); }
+  [[nodiscard]] std::int64_t copied() const { return copy_.mark()->revision; }
+  [[nodiscard]] replication::delta_limits limits() const { return copy_.limits().within(merged_bytes_max); }
+
+  /// Nothing: the mirror must read the mark again.
+  std::optional<standing> try_to_end() {
+    try {
+      std::optional<standing> ended;
+      while (!ended) {
+        switch (engine_.next(limits())) {
+        case replication::step::resume:
+          ended = resume();
+          break;
+        case replication::step::resync:
+          compare();
+          break;
+        case replication::step::follow:
+          ended = follow();
+          break;
+        case replication::step::write:
+          write();
+          break;
+        }
+      }
+      return ended;
+    } catch (const start_over& why) {
+      if (why.lacks_history) plan_.from.tell("the source cannot tell the changes since the last delta");
+      if (why.must_verify) verified_.reset();
+      if (why.lacks_history) engine_.request_resync();
+    } catch (const objection& o) {
+      if (!plan_.overwrite) throw;
+      plan_.from.tell(o.why);
+      engine_.request_resync();
+    }
+    engine_.restart();
+    feed_.reset();
+    std::this_thread::sleep_for(plan_.until_equal ? 10ms : 100ms); // not a loop's thread
+    return std::nullopt;
+  }
+
+  /// Has a result if a mirror has switched.
+  std::optional<standing> resume() {
+    wait_for_other_mirror();
+    const auto& m = copy_.mark();
+    if (copy_.has_moved() && (!m || m->source != identity_))
+      throw failure("somebody removed or replaced the mirror's checkpoint in the target");
+    if (m && m->has_ended() && (copy_.has_moved() || !plan_.overwrite)) return found_ended();
+    if (m && !(plan_.overwrite && engine_.needs_resync())) {
+      check_revision(look());
+      // A switch verifies the copy anyway.
+      if (!plan_.until_equal || engine_.needs_resync() || m->state != phase::following) verify();
+    }
+    engine_.resume(revision_of(m ? m->revision : 0), m && m->state == phase::following);
+    return std::nullopt;
+  }
+
+  /// Another mirror may be copying or switching. Two would interrupt each other for ever.
+  void wait_for_other_mirror() {
+    while (copy_.mark() && !copy_.is_own()) {
+      const phase state = copy_.mark()->state;
+      if (state != phase::copying && state != phase::switching) return;
+      if (moves_within(state == phase::copying ? 2s : switch_patience_)) continue;
+      if (state == phase::switching) switch_patience_ = std::min<coro::duration>(2 * switch_patience_, 10min);
+      return;
+    }
+  }
+
+  /// Polls the mark, because mirrors do not know each other. This is not a loop's thread, so it may sleep.
+  bool moves_within(coro::duration d) {
+    for (const coro::time_point until = now() + d; now() < until; std::this_thread::sleep_for(100ms))
+      if (copy_.load()) return true;
+    return false;
+  }
+
+  void check_start() {
+    const std::string& a = plan_.from.prefix;
+    const std::string& b = plan_.to.prefix;
+    const bool is_one = is_one_cluster(source_.cluster(), copy_.keys().cluster());
+    if (is_one && (a.starts_with(b) || b.starts_with(a)))
+      throw failure("the source and the target are the same keys of one cluster");
+    if (plan_.until_equal) switch_.emplace(plan_, source_, copy_, is_one);
+    if (plan_.overwrite) return;
+    if (!copy_.mark() && copy_.keys().count(0) != 0) {
+      copy_.load(); // another mirror may just have begun
+      if (!copy_.mark()) throw objection{"the target has keys that no mirror wrote"};
+    }
+    if (copy_.mark() && copy_.mark()->source != identity_)
+      throw objection{"the target is a copy of another cluster or prefix"};
+  }
+
+  /// The target belongs to its clients now, so this only looks.
+  standing found_ended() {
+    const mark m = *copy_.mark();
+    standing s{.mark = m, .source_revision = m.revision};
+    if (copy_.has_moved() && !plan_.until_equal) return s; // the source may be gone already
+    const bool is_changed = copy_.keys().count(0) != m.keys || copy_.keys().has_newer(copy_.marked_at(), 0);
+    s.is_equal = !is_changed && is_still_equal(source_, copy_);
+    if (*s.is_equal || copy_.has_moved()) return s;
+    throw objection{"the target has taken over at revision " + std::to_string(m.revision) + " of the source, and " +
+                    (is_changed ? "clients have changed the target since then" : "the two sides differ now")};
+  }
+
+  /// Asks the source for its revision, and remembers when.
+  std::int64_t look() {
+    const std::uint64_t before = unix_ms(plan_.from);
+    const std::int64_t revision = source_.revision();
+    looked_ = now();
+    engine_.sighted(revision_of(revision), before);
+    return revision;
+  }
+
+  void check_revision(std::int64_t revision) const {
+    if (revision < copied()) throw objection{gone_back};
+  }
+
+  /// Checks that the copy is the revision that its mark names. A source that was restored from a backup has the same
+  /// id and uses its revisions again, so only the content tells. Once is enough until the source is interrupted.
+  void verify() {
+    const mark m = *copy_.mark();
+    if (verified_ == source_.cluster().interruptions() || m.state == phase::copying) return;
+    std::int64_t at = m.revision;
+    try {
+      source_.revision(at);
+    } catch (const start_over& why) {
+      if (!why.lacks_history) throw;
+      at = look(); // keys that have not changed since the mark can still be checked
+    }
+    for (pair_walk p(source_, at, copy_.keys(), copy_.revision()); !p.done(); p.next()) {
+      const auto* wanted = p.wanted();
+      const bool is_known = at == m.revision || (wanted != nullptr && wanted->mod_revision() <= m.revision);
+      const bool may_be_gone = m.state == phase::switching && p.there() == nullptr && wanted->lease() != 0;
+      if (is_known && !may_be_gone && !p.has_same_value())
+        throw differs_at(copy_.keys().prefix() + std::string(p.name()));
+    }
+    verified_ = source_.cluster().interruptions();
+  }
+
+  /// Makes the copy equal to one revision, without leases. It writes only the differences.
+  void compare() {
+    const std::int64_t revision = look();
+    const std::uint64_t interruptions = source_.cluster().interruptions();
+    plan_.from.tell("comparing all keys with revision " + std::to_string(revision) + " of the source");
+    std::uint64_t differences = 0;
+    // The target's pages are current ones. This mirror writes only keys that the walk has passed.
+    for (pair_walk p(source_, revision, copy_.keys(), 0); !p.done(); p.next()) {
+      const std::int64_t lease = p.there() == nullptr ? 0 : p.there()->lease();
+      if (p.has_same_value() && lease == 0) continue;
+      ++differences;
+      // The target began as a snapshot of the source, or the reverse.
+      if (lease != 0 && p.wanted() != nullptr && p.wanted()->lease() == lease &&
+          (p.has_same_value() || p.wanted()->create_revision() == p.there()->create_revision()))
+        copy_.note_shared_leases();
+      copy_.stage(std::string(p.name()),
+                  p.wanted() == nullptr ? change{change::kind::erase} : change{.text = p.wanted()->value()});
+    }
+    engine_.resynced({}, revision_of(revision));
+    commit();
+    verified_ = interruptions;
+    plan_.from.tell("the copy is whole after " + std::to_string(differences) + " changes");
+  }
+
+  /// Waits for the watch, and looks at both sides if it is quiet. Has a result if this mirror has switched.
+  std::optional<standing> follow() {
+    const std::int64_t from = copied();
+    if (!feed_) {
+      feed_.emplace(source_, from);
+      moved_ = now();
+    }
+    if (feed_->read(engine_, plan_.until_equal ? 20ms : 500ms)) return std::nullopt;
+    if (copy_.load()) throw start_over{};
+    const std::int64_t revision = look();
+    check_revision(revision);
+    // A watch of all keys sees every revision, so waiting is cheaper than asking.
+    const bool may_ask = now() >= next_scan_ && (!source_.prefix().empty() || now() - moved_ > watch_patience_ / 2);
+    if (revision == from || (may_ask && is_copied(revision))) {
+      if (switch_ && switch_->run())
+        return standing{.mark = *copy_.mark(), .source_revision = copied(), .is_equal = true};
+      if (copied() != from) throw start_over{}; // the switch began at another mirror's mark
+      verify();
+      engine_.skip_to(revision_of(revision));
+      if (revision > from || unix_ms(plan_.from) - copy_.mark()->unix_ms > renew_every_ms) engine_.renew();
+      moved_ = now();
+    } else if (may_ask && now() - moved_ > watch_patience_) { // the watch's connection may be dead
+      watch_patience_ *= 2;
+      throw start_over{};
+    }
+    return std::nullopt;
+  }
+
+  /// Whether the source's keys at that revision are those of the copy. A watch cannot prove this: etcd 3.4 reports
+  /// progress before it has sent the events. The source visits every key for it, so the next time has to wait.
+  bool is_copied(std::int64_t revision) {
+    const coro::time_point began = now();
+    const bool same = !source_.has_changed(copied(), revision);
+    next_scan_ = now() + (now() - began) * (plan_.until_equal ? 1 : 20);
+    return same;
+  }
+
+  /// Writes all revisions that have arrived and fit into one transaction.
+  void write() {
+    if (now() - looked_ > 1s) look();
+    while (engine_.gather(limits()) && feed_->read(engine_, 0s)) {
+    }
+    verify();
+    commit();
+    moved_ = now();
+    watch_patience_ = plan_.from.timeout;
+  }
+
+  void commit() {
+    auto [changes, at, as_of] = engine_.take();
+    const auto revision = static_cast<std::int64_t>(at.value());
+    if (!copy_.fits(changes.size(), changes.bytes())) shrink(changes, revision);
+    for (const auto& [name, c] : changes.changes()) copy_.stage(name, c);
+    const std::uint64_t ms = as_of.value_or(copy_.mark() ? copy_.mark()->unix_ms : 0);
+    copy_.commit({.state = phase::following, .revision = revision, .unix_ms = ms});
+    engine_.written();
+  }
+
+  /// One revision may delete any number of keys.
+  void shrink(delta& large, std::int64_t revision) {
+    delta small;
+    std::vector<const std::string*> erased;
+    for (const auto& [name, c] : large.changes()) {
+      if (c.what == change::kind::erase)
+        erased.push_back(&name);
+      else
+        small.add(name, c);
+    }
+    if (copy_.fits(small.size(), small.bytes()) && add_as_ranges(small, erased, source_, revision, copy_))
+      large = std::move(small);
+    else
+      plan_.from.tell("revision " + std::to_string(revision) +
+                      " is too large for one transaction of the target, and goes in parts");
+  }
+
+  const plan& plan_;
+  key_span source_{plan_.from};
+  const std::uint64_t identity_ = source_.identity();
+  replica copy_{plan_.to, identity_, plan_.overwrite};
+  std::optional<switchover> switch_;
+  engine engine_{replication::oversized::write};
+  std::optional<change_feed> feed_;
+  std::optional<std::uint64_t> verified_; ///< the source's interruptions when the copy was last known to be right
+  coro::time_point moved_;                ///< when the copy last advanced, or was up to date
+  coro::time_point looked_;
+  coro::time_point next_scan_;
+  coro::duration watch_patience_ = plan_.from.timeout;
+  /// A switch counts as abandoned if its mark stands still for so long. It doubles, in case the switch was only slow.
+  coro::duration switch_patience_ = plan_.until_equal ? 2s : std::max<coro::duration>(2s, 2 * plan_.to.timeout);
+};
+
+} // namespace
+
+standing run(const plan& p) {
+  return mirroring(p).run();
+}
+
+standing status(const plan& p) {
+  key_span source(p.from);
+  const std::uint64_t identity = source.identity();
+  replica copy(p.to, identity, false);
+  copy.load();
+  if (!copy.mark() || copy.mark()->source != identity)
+    throw failure("the target has no copy of these keys. Use the same options as for the mirror");
+  standing s{.mark = *copy.mark(), .source_revision = source.revision()};
+  if (s.source_revision < s.mark.revision)
+    throw failure(std::string(gone_back) + ": it has " + std::to_string(s.source_revision) + ", and the copy has " +
+                  std::to_string(s.mark.revision));
+  if (s.mark.has_ended() && s.source_revision == s.mark.revision) s.is_equal = is_still_equal(source, copy);
+  if (s.source_revision != s.mark.revision)
+    s.lag_seconds = static_cast<double>(std::max(unix_ms(p.from), s.mark.unix_ms) - s.mark.unix_ms) / 1000;
+  return s;
+}
+
+} // namespace quorumd::mirror

@@ -1,0 +1,104 @@
+#include "daemon/replication/mirror/remote.hpp"
+
+#include <algorithm>
+#include <numeric>
+#include <thread>
+
+namespace quorumd::mirror {
+
+using google::protobuf::MessageLite;
+
+std::unique_ptr<grpc_line> remote::dial() const {
+  return std::make_unique<grpc_line>(side_.loop, side_.network, endpoint(), side_.tls, side_.timeout);
+}
+
+std::unique_ptr<grpc_line> remote::open_stream(const char* method, const MessageLite& request) {
+  auto line = dial();
+  line->begin(std::string("/etcdserverpb.") + method, framed(request.SerializeAsString()), token_);
+  return line;
+}
+
+std::vector<grpc_reply> remote::exchange(const char* method, std::vector<std::string> bodies) {
+  auto replies = line_->exchange(std::string("/etcdserverpb.") + method, std::move(bodies), token_, patience_);
+  if (std::find(replies.begin(), replies.end(), std::nullopt) != replies.end())
+    patience_ = std::min(patience_ + side_.timeout / 2, 12 * side_.timeout); // the server may need that long
+  std::vector<grpc_reply> all;
+  for (auto& r : replies)
+    all.push_back(std::move(r).value_or(grpc_reply{{grpc_code::unavailable, "it did not answer in time"}}));
+  return all;
+}
+
+grpc_status remote::parse(const grpc_reply& reply, MessageLite& answer) {
+  if (reply.status.code == grpc_code::ok && (reply.messages.empty() || !answer.ParseFromString(reply.messages[0])))
+    return {grpc_code::data_loss, "its answer is not etcd's"};
+  return reply.status;
+}
+
+grpc_status remote::connect() {
+  line_ = dial();
+  token_ = side_.token ? side_.token() : std::string();
+  if (side_.user.empty()) return {};
+  pb::AuthenticateRequest request;
+  request.set_name(side_.user);
+  request.set_password(side_.password);
+  pb::AuthenticateResponse answer;
+  const grpc_status s = parse(exchange("Auth/Authenticate", {framed(request.SerializeAsString())}).front(), answer);
+  token_ = answer.token();
+  return mentions(s, "is not enabled") ? grpc_status() : s;
+}
+
+bool remote::may_pass(const grpc_status& s) const {
+  using enum grpc_code;
+  if (s.code == ok) return false;
+  if (s.code == unauthenticated || mentions(s, "auth store is old") || mentions(s, "user name is empty"))
+    return !side_.user.empty() || (side_.token && side_.token() != token_);
+  return s.code == unavailable || s.code == deadline_exceeded || s.code == canceled || s.code == unknown ||
+         s.code == internal || mentions(s, "too many requests") || mentions(s, "corrupt cluster") ||
+         mentions(s, "for learner");
+}
+
+grpc_status remote::attempt(const char* method, const MessageLite& request, MessageLite& answer) {
+  return parse(attempt_bodies(method, {framed(request.SerializeAsString())}).front(), answer);
+}
+
+std::vector<grpc_reply> remote::attempt_bodies(const char* method, const std::vector<std::string>& bodies) {
+  const coro::time_point began = side_.loop.now();
+  patience_ = side_.timeout;
+  std::vector<grpc_reply> replies(bodies.size());
+  std::vector<std::size_t> open(bodies.size());
+  std::iota(open.begin(), open.end(), 0);
+  for (std::size_t failed = 0; !open.empty(); ++turn_) {
+    const grpc_status connected = line_ ? grpc_status() : connect();
+    std::vector<grpc_reply> latest(open.size(), grpc_reply{connected});
+    if (connected.code == grpc_code::ok) {
+      std::vector<std::string> sent;
+      for (const std::size_t n : open) sent.push_back(bodies[n]);
+      latest = exchange(method, std::move(sent));
+    }
+    for (std::size_t n = 0; n != open.size(); ++n) replies[open[n]] = std::move(latest[n]);
+    std::erase_if(open, [&](std::size_t n) { return !may_pass(replies[n].status); });
+    if (!open.empty() || connected.code != grpc_code::ok || line_->is_broken()) line_.reset();
+    if (open.empty()) {
+      if (failed != 0 && cluster_ != 0 && line_) side_.tell(name() + " answers");
+      break;
+    }
+    const grpc_status& s = replies[open.front()].status;
+    if (s.code != grpc_code::unauthenticated) ++interruptions_; // tokens expire every few minutes
+    if (++failed >= side_.endpoints.size() && cluster_ == 0 && side_.loop.now() - began >= side_.timeout) break;
+    if (failed == 1 && cluster_ != 0) side_.tell(name() + ": " + s.text + ". Trying until an endpoint answers");
+    std::this_thread::sleep_for(
+        std::chrono::milliseconds(std::min<std::size_t>(20 * failed, 500))); // not a loop's thread
+  }
+  return replies;
+}
+
+void remote::check(const grpc_status& s, const pb::ResponseHeader& h) {
+  if (mentions(s, "has been compacted")) throw start_over{.lacks_history = true};
+  if (mentions(s, "future revision")) throw start_over{.must_verify = true}; // the cluster was restored
+  if (s.code != grpc_code::ok) throw failure(name() + ": " + s.text);
+  if (cluster_ == 0) cluster_ = h.cluster_id();
+  if (h.cluster_id() != cluster_)
+    throw failure(name() + " belongs to another cluster than before. Check the endpoints");
+}
+
+} // namespace quorumd::mirror

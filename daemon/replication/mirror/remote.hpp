@@ -1,0 +1,99 @@
+#pragma once
+
+#include "daemon/replication/mirror/grpc_line.hpp"
+#include "daemon/replication/mirror/mirror.hpp"
+
+#include "rpc.pb.h"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace quorumd::mirror {
+
+namespace pb = etcdserverpb;
+
+/// The work under way is void, and the mirror must read the mark again.
+struct start_over {
+  bool lacks_history = false; ///< the source cannot tell the changes since the mark
+  bool must_verify = false;   ///< the copy may not be what its mark says
+};
+
+/// The copy is not what the mirror made of it. Only --overwrite may replace it.
+struct objection {
+  std::string why;
+};
+
+template <class Answer>
+struct outcome {
+  grpc_status status;
+  Answer answer{};
+};
+
+[[nodiscard]] inline bool mentions(const grpc_status& s, std::string_view part) {
+  return s.text.find(part) != std::string::npos;
+}
+[[nodiscard]] inline bool is_too_large(const grpc_status& s) {
+  return mentions(s, "too large") || mentions(s, "larger than max");
+}
+
+/// Calls a cluster. After the first answer it repeats calls for ever, through lost leaders, endpoints and tokens. So
+/// every call must be safe to repeat.
+class remote {
+ public:
+  explicit remote(const side& s)
+      : side_(s) {}
+
+  /// Returns only outcomes that another attempt would not change.
+  [[nodiscard]] grpc_status attempt(const char* method, const google::protobuf::MessageLite& request,
+                                    google::protobuf::MessageLite& answer);
+  /// Like attempt(), for many calls in one round trip. The server may take them in any order.
+  [[nodiscard]] std::vector<grpc_reply> attempt_bodies(const char* method, const std::vector<std::string>& bodies);
+  template <class Answer, class Request>
+  [[nodiscard]] std::vector<outcome<Answer>> attempt_all(const char* method, const std::vector<Request>& requests) {
+    std::vector<std::string> bodies;
+    for (const Request& r : requests) bodies.push_back(framed(r.SerializeAsString()));
+    std::vector<outcome<Answer>> all;
+    for (const grpc_reply& reply : attempt_bodies(method, bodies)) {
+      outcome<Answer>& one = all.emplace_back();
+      one.status = parse(reply, one.answer);
+    }
+    return all;
+  }
+  /// Throws unless the call succeeded: start_over for a revision that the cluster lacks, otherwise failure.
+  void check(const grpc_status& s, const pb::ResponseHeader& h);
+  template <class Answer>
+  Answer call(const char* method, const google::protobuf::MessageLite& request) {
+    Answer a;
+    const grpc_status s = attempt(method, request, a);
+    check(s, a.header());
+    return a;
+  }
+  /// Begins a call on a connection of its own, with the endpoint and token that worked last.
+  [[nodiscard]] std::unique_ptr<grpc_line> open_stream(const char* method,
+                                                       const google::protobuf::MessageLite& request);
+
+  /// Known after the first call.
+  [[nodiscard]] std::uint64_t cluster() const { return cluster_; }
+  /// How often a call had to be repeated. A cluster cannot be restored from a backup between two calls without that.
+  [[nodiscard]] std::uint64_t interruptions() const { return interruptions_; }
+  [[nodiscard]] std::string name() const { return coro::to_string(endpoint()); }
+
+ private:
+  [[nodiscard]] const coro::endpoint& endpoint() const { return side_.endpoints[turn_ % side_.endpoints.size()]; }
+  [[nodiscard]] std::unique_ptr<grpc_line> dial() const;
+  [[nodiscard]] grpc_status connect();
+  [[nodiscard]] std::vector<grpc_reply> exchange(const char* method, std::vector<std::string> bodies);
+  [[nodiscard]] static grpc_status parse(const grpc_reply& reply, google::protobuf::MessageLite& answer);
+  [[nodiscard]] bool may_pass(const grpc_status& s) const;
+
+  const side& side_;
+  std::size_t turn_ = 0;
+  std::unique_ptr<grpc_line> line_;
+  std::string token_;
+  coro::duration patience_ = side_.timeout;
+  std::uint64_t cluster_ = 0;
+  std::uint64_t interruptions_ = 0;
+};
+
+} // namespace quorumd::mirror
