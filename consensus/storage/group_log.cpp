@@ -356,6 +356,8 @@ void group_logs::drop_regained() {
 std::map<group_id, log_seal::group_end> group_logs::ends() const {
   std::map<group_id, log_seal::group_end> all;
   for (const auto& [group, log] : by_id) all[group] = {log.hard(), log.end(), log.commit()};
+  // Only the newest segment's header has the lost ends. A seal must keep them if that header is damaged too.
+  for (const auto& [group, end] : lost) all[group].last = std::max(all[group].last, end);
   return all;
 }
 

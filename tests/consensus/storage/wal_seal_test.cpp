@@ -193,6 +193,19 @@ TEST_CASE_FIXTURE(written_log, "a loss is remembered across starts and segments,
   CHECK_FALSE(as_member(*damaged).lost);
 }
 
+TEST_CASE_FIXTURE(written_log, "a second damage, of the header that records a loss, does not erase the loss") {
+  stop();
+  const auto damaged = after_power_cut();
+  erase_from(*damaged, last_batch_at());
+  {
+    const auto again = start_member(*damaged);
+    again->spawn((*again)->stop());
+    again->pump();
+  }
+  damaged->flip(segment_path(2), 65);
+  CHECK(as_member(*damaged).lost == last_entry);
+}
+
 TEST_CASE_FIXTURE(written_log, "a start that is interrupted anywhere does not forget the loss") {
   for (const bool is_stopped : {false, true}) {
     if (is_stopped) stop();
