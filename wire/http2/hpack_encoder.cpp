@@ -46,6 +46,8 @@ void hpack_encoder::begin(wire::byte_buffer& out) {
 }
 
 void hpack_encoder::field(wire::byte_buffer& out, const header_field& f) {
+  constexpr std::size_t status_200 = 8; // every answer begins with it, and the search would come to it last
+  if (f.name == ":status" && f.value == "200") return append_number(out, 0x80, 7, status_200);
   const auto known = static_table();
   std::size_t name_at = 0;
   const auto find = [&](const header_field& h, std::size_t number) {

@@ -13,8 +13,8 @@ constexpr std::size_t block_bytes_max = std::size_t{64} * 1024;
 constexpr std::size_t block_pieces_max = 16;
 /// Resets and refused streams that a client may cause: in a burst, and per second. A client that starts and cancels
 /// streams all the time is an attacker.
-constexpr double borne_burst = 1000;
-constexpr double borne_a_second = 100;
+constexpr double flood_burst = 1000;
+constexpr double flood_rate = 100;
 /// Maximum bytes of control frames that a client causes and does not read.
 constexpr std::size_t said_bytes_max = std::size_t{256} * 1024;
 constexpr std::size_t known_block_max = 512;
@@ -53,7 +53,7 @@ multiplexer::multiplexer(const options& o, handler& h)
   if (o.connection_window <= window_at_first) return;
   const auto more = static_cast<std::uint32_t>(o.connection_window - window_at_first);
   say(frame_type::window_update, 0, 0, {more});
-  unasked_ += more;
+  receive_window_ += more;
 }
 
 bool multiplexer::receive(std::span<const std::byte> bytes, coro::time_point now) {
@@ -150,23 +150,23 @@ void multiplexer::take_frame(const frame_head& h, std::span<const std::byte> con
 void multiplexer::begin_data(const frame_head& h) {
   if (!settings_came_ || block_.id != 0 || is_idle(h.stream)) return fail(error_code::protocol_error);
   if (h.has(flag_padded) && h.bytes == 0) return fail(error_code::frame_size_error);
-  unasked_ -= h.bytes;
-  if (unasked_ < 0) return fail(error_code::flow_control_error);
+  receive_window_ -= h.bytes;
+  if (receive_window_ < 0) return fail(error_code::flow_control_error);
   const std::int64_t window = std::max<std::int64_t>(options_.connection_window, window_at_first);
-  if (unasked_ <= window / 2) {
-    say(frame_type::window_update, 0, 0, {static_cast<std::uint32_t>(window - unasked_)});
-    unasked_ = window;
+  if (receive_window_ <= window / 2) {
+    say(frame_type::window_update, 0, 0, {static_cast<std::uint32_t>(window - receive_window_)});
+    receive_window_ = window;
   }
-  if (stream* const s = find(h.stream); s != nullptr && !s->deaf) {
+  if (stream* const s = find(h.stream); s != nullptr && !s->ignores_input) {
     if (s->request_ended) {
       refuse(*s, error_code::stream_closed);
     } else {
-      s->unasked -= h.bytes;
-      if (s->unasked < 0) return fail(error_code::flow_control_error);
+      s->receive_window -= h.bytes;
+      if (s->receive_window < 0) return fail(error_code::flow_control_error);
       const std::int64_t most = std::max<std::int64_t>(options_.stream_window, window_at_first);
-      if (s->unasked <= most / 2 && !h.has(flag_end_stream)) {
-        say(frame_type::window_update, 0, h.stream, {static_cast<std::uint32_t>(most - s->unasked)});
-        s->unasked = most;
+      if (s->receive_window <= most / 2 && !h.has(flag_end_stream)) {
+        say(frame_type::window_update, 0, h.stream, {static_cast<std::uint32_t>(most - s->receive_window)});
+        s->receive_window = most;
       }
     }
   }
@@ -189,7 +189,7 @@ std::size_t multiplexer::take_data(std::span<const std::byte> bytes) {
   const std::size_t n = std::min(bytes.size(), data_.left);
   const std::size_t of_body = std::min(n, data_.left - std::min(data_.left, data_.padding));
   data_.left -= n;
-  if (stream* const s = find(data_.id); s != nullptr && !s->deaf && of_body != 0) {
+  if (stream* const s = find(data_.id); s != nullptr && !s->ignores_input && of_body != 0) {
     if (!s->rules.data(of_body))
       refuse(*s, error_code::protocol_error);
     else
@@ -202,7 +202,7 @@ std::size_t multiplexer::take_data(std::span<const std::byte> bytes) {
 void multiplexer::end_data() {
   spoken_to_ = true;
   if (!data_.ends) return;
-  if (stream* const s = find(data_.id); s != nullptr && !s->deaf) end_request(*s);
+  if (stream* const s = find(data_.id); s != nullptr && !s->ignores_input) end_request(*s);
 }
 
 void multiplexer::take_headers(const frame_head& h, std::span<const std::byte> content) {
@@ -240,21 +240,21 @@ void multiplexer::take_block(std::span<const std::byte> block) {
       // The other end knows, or will learn, that this stream is closed.
     } else if (streams_.size() >= options_.streams_max) {
       say(frame_type::rst_stream, 0, id, {static_cast<std::uint32_t>(error_code::refused_stream)});
-      if (!bear(now_)) return;
+      if (!count_toward_flood_limit(now_)) return;
     } else {
       to = &open(id);
       handler_.stream_begun(id);
     }
-  } else if (stream* const s = find(id); s != nullptr && !s->deaf) {
+  } else if (stream* const s = find(id); s != nullptr && !s->ignores_input) {
     if (s->request_ended || !block_.ends)
       refuse(*s, s->request_ended ? error_code::stream_closed : error_code::protocol_error);
   }
   if (!read_block(block, to)) return fail(error_code::compression_error);
   stream* const s = find(id);
-  if (s == nullptr || s->deaf) return;
+  if (s == nullptr || s->ignores_input) return;
   if (begins && !s->rules.headers_ended()) return refuse(*s, error_code::protocol_error);
   if (begins) handler_.headers_ended(id);
-  if (block_.ends && !s->deaf) end_request(*s);
+  if (block_.ends && !s->ignores_input) end_request(*s);
 }
 
 bool multiplexer::read_block(std::span<const std::byte> block, stream* to) {
@@ -270,10 +270,10 @@ bool multiplexer::read_block(std::span<const std::byte> block, stream* to) {
     if (s == hpack_decoder::step::wrong) return false;
     if (s == hpack_decoder::step::end) {
       if (decoder_.changed()) known_block_.bytes.clear();
-      if (to != nullptr && !to->deaf && !decoder_.changed()) remember(block, *to);
+      if (to != nullptr && !to->ignores_input && !decoder_.changed()) remember(block, *to);
       return true;
     }
-    if (to == nullptr || to->deaf) continue;
+    if (to == nullptr || to->ignores_input) continue;
     if (!to->rules.header(f.name, f.value))
       refuse(*to, error_code::protocol_error);
     else if (!handler_.header(to->id, f.name, f.value))
@@ -298,7 +298,7 @@ void multiplexer::end_request(stream& s) {
 void multiplexer::take_reset(const frame_head& h, std::span<const std::byte> content) {
   if (is_idle(h.stream)) return fail(error_code::protocol_error);
   if (content.size() != 4) return fail(error_code::frame_size_error);
-  if (!bear(now_)) return;
+  if (!count_toward_flood_limit(now_)) return;
   if (stream* const s = find(h.stream)) close(*s);
 }
 
@@ -359,7 +359,7 @@ void multiplexer::take_window(const frame_head& h, std::span<const std::byte> co
 
 void multiplexer::refuse(stream& s, error_code why) {
   reset(s.id, why);
-  bear(now_);
+  count_toward_flood_limit(now_);
 }
 
 void multiplexer::fail(error_code why) {
@@ -367,10 +367,10 @@ void multiplexer::fail(error_code why) {
   say(frame_type::goaway, 0, 0, {static_cast<std::uint32_t>(last_id_), static_cast<std::uint32_t>(why)});
 }
 
-bool multiplexer::bear(coro::time_point now) {
-  const std::chrono::duration<double> since = now - std::exchange(borne_at_, now);
-  borne_ = std::max(0.0, borne_ - since.count() * borne_a_second) + 1;
-  if (borne_ <= borne_burst) return true;
+bool multiplexer::count_toward_flood_limit(coro::time_point now) {
+  const std::chrono::duration<double> since = now - std::exchange(flood_counted_at_, now);
+  flood_count_ = std::max(0.0, flood_count_ - since.count() * flood_rate) + 1;
+  if (flood_count_ <= flood_burst) return true;
   fail(error_code::enhance_your_calm);
   return false;
 }
@@ -385,7 +385,7 @@ multiplexer::stream& multiplexer::open(std::int32_t id) {
   std::unique_ptr<stream> s = spare ? std::move(*spare) : std::make_unique<stream>();
   s->id = id;
   s->window = first_window_;
-  s->unasked = std::max<std::int64_t>(options_.stream_window, window_at_first);
+  s->receive_window = std::max<std::int64_t>(options_.stream_window, window_at_first);
   return *(streams_[id] = std::move(s));
 }
 
@@ -399,7 +399,7 @@ void multiplexer::close(stream& s) {
   was->body.clear();
   was->head.clear();
   was->trailers.clear();
-  was->answered = was->ended = was->end_sent = was->request_ended = was->stands = was->deaf = was->cut = false;
+  was->answered = was->ended = was->end_sent = was->request_ended = was->stands = was->ignores_input = was->cut = false;
   was->why = error_code::no_error;
   was->rules = {};
   spare_.give(std::move(was));

@@ -133,8 +133,8 @@ class multiplexer {
   using list_hook = boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
   struct stream : list_hook {
     std::int32_t id = 0;
-    std::int64_t window = 0;  ///< bytes that the other end accepts
-    std::int64_t unasked = 0; ///< bytes that the other end may still send
+    std::int64_t window = 0;         ///< bytes that the other end accepts
+    std::int64_t receive_window = 0; ///< bytes that the other end may still send
     wire::byte_buffer body{kept_bytes};
     kept_headers head; ///< headers to send
     kept_headers trailers;
@@ -142,9 +142,9 @@ class multiplexer {
     bool ended = false;    ///< the body is complete
     bool end_sent = false; ///< the last frame with the end flag was sent
     bool request_ended = false;
-    bool stands = false; ///< its body has not moved since is_held_up()
-    bool deaf = false;   ///< ignores further input
-    bool cut = false;    ///< ends with a reset and the code `why`
+    bool stands = false;        ///< its body has not moved since is_held_up()
+    bool ignores_input = false; ///< ignores further input
+    bool cut = false;           ///< ends with a reset and the code `why`
     error_code why = error_code::no_error;
     request_rules rules;
   };
@@ -174,7 +174,7 @@ class multiplexer {
   /// Ends the connection with this error.
   void fail(error_code why);
   /// Counts an action that costs the other end nothing. Returns false and ends the connection if there are too many.
-  bool bear(coro::time_point now);
+  bool count_toward_flood_limit(coro::time_point now);
 
   [[nodiscard]] stream* find(std::int32_t id) const;
   stream& open(std::int32_t id);
@@ -228,11 +228,11 @@ class multiplexer {
     request_rules rules;          ///< the state after this block
   } known_block_; ///< the last request's header block; forgotten when a change of the table changes its meaning
   std::int32_t last_id_ = 0;
-  std::int64_t window_ = window_at_first;       ///< bytes that the other end accepts
-  std::int64_t first_window_ = window_at_first; ///< the initial window of a stream
-  std::int64_t unasked_ = window_at_first;      ///< bytes that the other end may still send
-  double borne_ = 0;                            ///< the count of bear(), at the time below
-  coro::time_point borne_at_{};
+  std::int64_t window_ = window_at_first;         ///< bytes that the other end accepts
+  std::int64_t first_window_ = window_at_first;   ///< the initial window of a stream
+  std::int64_t receive_window_ = window_at_first; ///< bytes that the other end may still send
+  double flood_count_ = 0;                        ///< the count of count_toward_flood_limit(), at the time below
+  coro::time_point flood_counted_at_{};
   bool spoken_to_ = false;
   bool leaving_ = false;    ///< one end has announced that no new streams follow
   bool going_away_ = false; ///< this end has announced it

@@ -172,7 +172,7 @@ bool multiplexer::is_answered(std::int32_t id) const {
 void multiplexer::reset(std::int32_t id, error_code why) {
   stream* const s = find(id);
   if (s == nullptr || std::exchange(s->cut, true)) return;
-  s->deaf = true;
+  s->ignores_input = true;
   s->why = why;
   s->unlink(); // it may be in the list of streams that wait for a window
   ready_.push_back(*s);
