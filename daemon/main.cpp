@@ -1,4 +1,4 @@
-#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
 
 #include <string>
 #include <utility>

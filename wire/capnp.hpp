@@ -14,5 +14,6 @@ inline bool operator!=(const char* a, const StringPtr& b) {
 }
 } // namespace kj
 
+#include <capnp/dynamic.h>
 #include <capnp/message.h>
 #include <kj/exception.h>

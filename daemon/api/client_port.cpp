@@ -2,10 +2,10 @@
 
 #include "coro/certificate.hpp"
 #include "coro/whole_io.hpp"
+#include "daemon/api/etcd/calls/json_call.hpp"
 #include "daemon/api/etcd/encoding/event_encoder.hpp"
-#include "daemon/api/etcd/transport/grpc_connection.hpp"
-#include "daemon/api/etcd/transport/http_connection.hpp"
-#include "daemon/api/etcd/transport/json_gateway.hpp"
+#include "daemon/api/etcd/transport/http1_connection.hpp"
+#include "daemon/api/etcd/transport/http2_connection.hpp"
 #include "daemon/api/http/http_router.hpp"
 #include "daemon/api/native/native_session.hpp"
 #include "daemon/node/state/heap_pressure.hpp"
@@ -31,25 +31,25 @@ namespace {
 
 constexpr auto pause_after_failure = std::chrono::milliseconds(100);
 constexpr auto pause_while_leaving = std::chrono::milliseconds(1);
-constexpr auto look_every = std::chrono::milliseconds(100); // between two checks of each session
+constexpr auto check_interval = std::chrono::milliseconds(100); // between two checks of each session
 
-/// A connection beyond limits.clients_max must send its question within this time, because others need its place.
+/// A connection beyond limits.clients_max must send its question within this time, because others need its slot.
 constexpr auto health_says_within = std::chrono::seconds(1);
 
-/// A TLS handshake may take no longer while places for clients are scarce: those who never finish one must not keep
+/// A TLS handshake may take no longer while slots for clients are scarce: those who never finish one must not keep
 /// others out.
 constexpr auto handshake_while_scarce = std::chrono::seconds(1);
 
-/// A client whose keyspace refuses it keeps its place for so long, to read the reason.
+/// A client whose keyspace refuses it keeps its slot for so long, to read the reason.
 constexpr auto refusal_read_within = std::chrono::seconds(1);
 
-/// Places that only the admin socket may take, because guests on this machine can take the others.
+/// Slots that only the admin socket may take, because guests on this machine can take the others.
 constexpr std::size_t admins_more = 4;
 
 using squeeze = node::heap_pressure::squeeze;
 
-/// The number of places, if that step of the squeeze lowers it.
-std::size_t places_from(squeeze step, const client_port::options& o) {
+/// The number of slots, if that step of the squeeze lowers it.
+std::size_t slots_from(squeeze step, const client_port::options& o) {
   const bool is_lowered = o.memory != nullptr && o.memory->connection_squeeze() >= step;
   return is_lowered ? std::min(o.clients_max, o.memory->assured_connections()) : o.clients_max;
 }
@@ -91,10 +91,10 @@ node::credentials_ref owner_of(const coro::stream& s, bool certificate_counts) {
   return std::make_shared<const node::credentials>(std::move(own));
 }
 
-coro::task<void> join_on_its_loop(coro::task_group* sessions, coro::task_group* looking) {
+coro::task<void> join_on_its_loop(coro::task_group* sessions, coro::task_group* checking) {
   co_await sessions->join();
-  looking->cancel();
-  co_await looking->join();
+  checking->cancel();
+  co_await checking->join();
 }
 
 } // namespace
@@ -105,15 +105,13 @@ client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node:
     , node_(n)
     , options_(o)
     , observer_(watcher)
-    , limiter_(o.inflight_max)
+    , budget_({o.clients_max, o.inflight_max, o.queues_bytes_max, o.watches_bytes_max})
     , arrivals_(arrivals_max(o))
-    , memory_(o.queues_bytes_max, o.watches_bytes_max)
-    , shares_({o.clients_max, o.inflight_max, o.queues_bytes_max, o.watches_bytes_max}, limiter_, memory_)
-    , door_(n, *options_.routes, shares_)
+    , door_(n, *options_.routes, budget_)
     , events_(wire::groups_max + 1)
     , paths_(std::make_unique<etcd::known_paths>(o.session.etcd))
     , accepting_(home) {
-  for (coro::loop* l : loops) survey_.add(*places_.emplace_back(std::make_unique<place>(*l)));
+  for (coro::loop* l : loops) survey_.add(*loops_.emplace_back(std::make_unique<loop_state>(*l)));
 }
 
 client_port::~client_port() = default;
@@ -133,7 +131,7 @@ void client_port::serve_watched(std::unique_ptr<coro::acceptor> a) {
 
 void client_port::accept_at(std::unique_ptr<coro::acceptor> a, listener at) {
   if (!at.keyspace.empty() && at.keyspace != client::default_keyspace)
-    at.arrivals = std::make_unique<request_limiter>(arrivals_max(options_) / 4, &arrivals_);
+    at.arrivals = std::make_unique<pool>(arrivals_max(options_) / 4, &arrivals_, pool::sharing::fair);
   acceptors_.push_back(std::move(a));
   accepting_.spawn(run_accepting(acceptors_.back(), &listeners_.emplace_back(std::move(at))));
 }
@@ -142,18 +140,19 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, c
   for (;;) {
     // Refused connections stay open until their loop closes them. Without this pause, a client that connects again and
     // again could use up all file descriptors.
-    while (leaving_.load() >= leaving_max) co_await home_.timers().sleep_for(pause_while_leaving);
-    place& p = *places_[next_place_++ % places_.size()];
+    while (leaving_.is_full()) co_await home_.timers().sleep_for(pause_while_leaving);
+    loop_state& p = *loops_[next_loop_++ % loops_.size()];
     auto accepted = co_await a->accept(p.loop);
     if (accepted) {
       const bool waits = !at->watched && coro::as_secured(**accepted) != nullptr;
       // Further clients wait in the kernel's queue meanwhile, where they take no memory or time of this process.
-      while (waits && handshakes_are_full()) co_await home_.timers().sleep_for(pause_while_leaving);
-      while (at->arrivals && !at->arrivals->enter()) co_await home_.timers().sleep_for(pause_while_leaving);
+      while (waits && handshakes_.is_full()) co_await home_.timers().sleep_for(pause_while_leaving);
+      reservation arrival = at->arrivals ? at->arrivals->reserve() : reservation();
+      while (at->arrivals && !arrival.try_grow()) co_await home_.timers().sleep_for(pause_while_leaving);
       if (at->watched)
         admit_watched(p, std::move(*accepted), *at);
       else
-        admit(p, std::move(*accepted), *at);
+        admit(p, std::move(*accepted), *at, std::move(arrival));
       continue;
     }
     observer_.accept_failed(coro::to_string(a->local()), accepted.error().message());
@@ -161,7 +160,8 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, c
   }
 }
 
-void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const listener& at) {
+void client_port::admit(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at, reservation arrival) {
+  home_.assert_here();
   const judge& who = at.who;
   std::optional<std::pair<wire::request_errc, std::string>> refusal;
   session_options o = options_.session;
@@ -179,45 +179,43 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const listene
       refusal.emplace(wire::request_errc::denied, why);
     }
   }
-  std::optional<counted> one;
+  reservation slot;
   if (!refusal) {
     if (options_.memory != nullptr) options_.memory->measure(home_.now());
     const std::size_t for_local = who || from_this_machine(s->remote()) ? options_.local_clients_more : 0;
-    one = enter(connections_,
-                (who ? options_.clients_max + admins_more : places_from(squeeze::newcomers, options_)) + for_local);
-    if (!one) {
-      one = enter(health_connections_, options_.health_clients_more);
-      o.only_health = true;
+    const std::size_t slots = who ? options_.clients_max + admins_more : slots_from(squeeze::newcomers, options_);
+    o.only_health = connections_.used() >= slots + for_local;
+    slot = (o.only_health ? health_connections_ : connections_).try_reserve();
+    if (o.only_health)
       o.handshake_timeout = std::min<std::chrono::milliseconds>(o.handshake_timeout, health_says_within);
-    }
-    if (!one) {
+    if (!slot) {
       observer_.too_many(s->remote());
       refusal.emplace(wire::request_errc::overloaded, too_many_clients);
     }
   }
   if (refusal) {
-    leaving_.fetch_add(1);
-    one.emplace(leaving_);
-    if (at.arrivals) at.arrivals->leave(1);
+    slot = leaving_.reserve(1);
+    arrival.release();
   }
-  p.loop.post([this, &p, &at, stream = std::move(s), refusal = std::move(refusal), one = std::move(one), o]() mutable {
+  p.loop.post([this, &p, &at, stream = std::move(s), refusal = std::move(refusal), slot = std::move(slot),
+               arrival = std::move(arrival), o]() mutable {
     if (p.closing) return;
     if (refusal)
-      p.sessions.spawn(turn_away(std::move(stream), refusal->first, refusal->second, std::move(*one)));
+      p.sessions.spawn(turn_away(std::move(stream), refusal->first, refusal->second, std::move(slot)));
     else
-      p.sessions.spawn(serve_counted(&p, std::move(stream), o, &at, std::move(*one)));
+      p.sessions.spawn(serve_counted(&p, std::move(stream), o, &at, std::move(slot), std::move(arrival)));
   });
 }
 
-bool client_port::places_are_scarce() const {
-  return connections_.load() * 8 > places_from(squeeze::guests, options_) * 7 || handshakes_are_full();
+bool client_port::slots_are_scarce() const {
+  return connections_.used() * 8 > slots_from(squeeze::guests, options_) * 7 || handshakes_.is_full();
 }
 
 /// Closes the newest connections, half of them at a time, because the memory may suffice before all have left.
-void client_port::recall_places(place& p) {
-  const std::size_t all = connections_.load();
-  const std::size_t kept = places_from(squeeze::all, options_) + options_.local_clients_more + admins_more;
-  std::size_t due = all <= kept ? 0 : (all - kept) / 2 / places_.size() + 1;
+void client_port::shed_connections(loop_state& p) {
+  const std::size_t all = connections_.used();
+  const std::size_t kept = slots_from(squeeze::all, options_) + options_.local_clients_more + admins_more;
+  std::size_t due = all <= kept ? 0 : (all - kept) / 2 / loops_.size() + 1;
   for (auto newest = p.open.rbegin(); due != 0 && newest != p.open.rend(); ++newest) {
     connection& c = *newest->second;
     if (c.profile().is_admin) continue;
@@ -227,51 +225,45 @@ void client_port::recall_places(place& p) {
 }
 
 coro::task<void> client_port::turn_away(std::unique_ptr<coro::stream> s, wire::request_errc why, std::string text,
-                                        [[maybe_unused]] counted one) {
+                                        [[maybe_unused]] reservation slot) {
   auto telling = native_session::turn_away(std::move(s), why, std::move(text));
   co_await std::move(telling);
 }
 
-/// Monitoring has places of its own, so that it works while the client port is full.
-void client_port::admit_watched(place& p, std::unique_ptr<coro::stream> s, const listener& at) {
-  std::optional<counted> one = enter(watched_connections_, watched_max);
-  if (!one) {
+/// Monitoring has slots of its own, so that it works while the client port is full.
+void client_port::admit_watched(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at) {
+  reservation slot = watched_connections_.try_reserve();
+  if (!slot) {
     observer_.too_many(s->remote());
-    leaving_.fetch_add(1);
-    p.loop.post([stream = std::move(s), gone = counted(leaving_)]() mutable { stream.reset(); });
+
+    p.loop.post([stream = std::move(s), leaving = leaving_.reserve(1)]() mutable { stream.reset(); });
     return;
   }
   session_options o = options_.session;
   o.only_watched = true;
   o.profiles = true;
-  p.loop.post([this, &p, &at, stream = std::move(s), one = std::move(one), o]() mutable {
-    if (!p.closing) p.sessions.spawn(serve_counted(&p, std::move(stream), o, &at, std::move(*one)));
+  p.loop.post([this, &p, &at, stream = std::move(s), slot = std::move(slot), o]() mutable {
+    if (!p.closing) p.sessions.spawn(serve_counted(&p, std::move(stream), o, &at, std::move(slot), {}));
   });
 }
 
-std::optional<client_port::counted> client_port::enter(std::atomic<std::size_t>& places, std::size_t most) {
-  if (places.fetch_add(1) < most) return counted(places);
-  places.fetch_sub(1);
-  return std::nullopt;
-}
-
 /// Runs only while there are connections, so that an idle node sleeps. It may start before the first connection is in
-/// its place.
-coro::task<void> client_port::run_looking_after(place* p) {
+/// its slot.
+coro::task<void> client_port::run_checks(loop_state* p) {
   do {
-    co_await p->loop.timers().sleep_for(look_every);
-    look_after_all(*p);
+    co_await p->loop.timers().sleep_for(check_interval);
+    check_all(*p);
   } while (!p->open.empty() || !p->arriving.empty());
-  p->looked_after = false;
+  p->is_checked = false;
 }
 
-void client_port::look_after_soon(place& p) {
-  if (!std::exchange(p.looked_after, true)) p.looking.spawn(run_looking_after(&p));
+void client_port::schedule_checks(loop_state& p) {
+  if (!std::exchange(p.is_checked, true)) p.checking.spawn(run_checks(&p));
 }
 
-void client_port::look_after_all(place& p) {
+void client_port::check_all(loop_state& p) {
   const coro::time_point now = p.loop.now();
-  const bool scarce = !p.arriving.empty() && places_are_scarce();
+  const bool scarce = !p.arriving.empty() && slots_are_scarce();
   for (newcomer* n : p.arriving) {
     const bool crowded = (scarce && coro::as_secured(n->stream)) || (n->share != nullptr && n->share->is_full());
     const bool in_the_way = crowded && now - n->since >= handshake_while_scarce;
@@ -283,18 +275,18 @@ void client_port::look_after_all(place& p) {
                                : "it sent no complete request within limits.handshake_timeout");
     n->stream.close();
   }
-  const bool is_crowded = places_are_scarce();
-  for (const auto& [id, c] : p.open) c->look_after(now, is_crowded);
-  recall_places(p);
+  const bool is_crowded = slots_are_scarce();
+  for (const auto& [id, c] : p.open) c->check_deadlines(now, is_crowded);
+  shed_connections(p);
 }
 
-coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o,
-                                            const listener* at, counted one) {
-  const counted here = std::move(one);
-  look_after_soon(*p);
+coro::task<void> client_port::serve_counted(loop_state* p, std::unique_ptr<coro::stream> s, session_options o,
+                                            const listener* at, reservation slot, reservation arrival) {
+  const reservation held = std::move(slot); // a parameter would live until the task is joined
+  schedule_checks(*p);
   auto welcomed = welcome(p, std::move(s), o, at);
   const std::unique_ptr<connection> c = co_await std::move(welcomed);
-  if (at->arrivals) at->arrivals->leave(1);
+  arrival.release();
   if (!c) co_return;
   const auto among = p->open.emplace(c->profile().row().id, c.get()).first;
   auto served = c->serve();
@@ -302,7 +294,7 @@ coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stre
   p->open.erase(among);
 }
 
-coro::task<void> client_port::hand_out_invitation(place* p, coro::stream* s) {
+coro::task<void> client_port::hand_out_invitation(loop_state* p, coro::stream* s) {
   std::string proof(tls::invitation_proof_bytes, '\0');
   auto reading = coro::transfer_all(s, std::as_writable_bytes(std::span(proof)));
   const coro::transferred read = co_await std::move(reading);
@@ -319,12 +311,12 @@ coro::task<void> client_port::hand_out_invitation(place* p, coro::stream* s) {
 }
 
 /// Nothing: the connection ended, or was refused.
-coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::unique_ptr<coro::stream> s,
+coro::task<std::unique_ptr<connection>> client_port::welcome(loop_state* p, std::unique_ptr<coro::stream> s,
                                                              session_options o, const listener* at) {
   const coro::time_point now = p->loop.now();
   newcomer here{.stream = *s, .since = now, .until = now + o.handshake_timeout, .share = at->arrivals.get()};
   const auto among = p->arriving.insert(p->arriving.end(), &here);
-  const std::optional<counted> shaking = coro::as_secured(*s) != nullptr ? enter(handshakes_, SIZE_MAX) : std::nullopt;
+  const reservation handshake = handshakes_.reserve(coro::as_secured(*s) != nullptr ? 1 : 0);
   auto reading = read_opening(s.get());
   const opening begun = co_await std::move(reading);
   const boost::system::error_code silent = begun.error;
@@ -354,7 +346,7 @@ coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::uniq
   auto entering = door_.enter(&p->loop, std::move(a));
   const keyspace_door::decision decided = co_await std::move(entering);
   if (p->closing) co_return nullptr;
-  look_after_soon(*p); // the connection was in no list meanwhile
+  schedule_checks(*p); // the connection was in no list meanwhile
   if (const auto* e = std::get_if<keyspace_door::entry>(&decided))
     co_return open_session(*p, std::move(s), std::move(o), begun, *e);
   auto refusing = refuse(p, s.get(), begun, std::get<keyspace_door::refusal>(decided));
@@ -362,7 +354,7 @@ coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::uniq
   co_return nullptr;
 }
 
-coro::task<void> client_port::refuse(place* p, coro::stream* s, opening begun, keyspace_door::refusal why) {
+coro::task<void> client_port::refuse(loop_state* p, coro::stream* s, opening begun, keyspace_door::refusal why) {
   observer_.bad_client(s->remote(), why.text);
   const coro::time_point now = p->loop.now();
   newcomer here{.stream = *s, .since = now, .until = now + refusal_read_within, .refused = true};
@@ -372,10 +364,10 @@ coro::task<void> client_port::refuse(place* p, coro::stream* s, opening begun, k
   p->arriving.erase(among);
 }
 
-std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<coro::stream> s, session_options o,
+std::unique_ptr<connection> client_port::open_session(loop_state& p, std::unique_ptr<coro::stream> s, session_options o,
                                                       const opening& begun, const keyspace_door::entry& e) {
   node::keyspace_host* const tenant = e.pass ? e.pass->tenant() : nullptr;
-  tenant_shares::share* const share = e.pass ? e.pass->share() : nullptr;
+  shared_budget* const of_tenant = e.pass ? e.pass->budget() : nullptr;
   const client::client_row known{
       .id = ++last_id_,
       .address = o.admin ? "socket" : s->remote(),
@@ -383,8 +375,7 @@ std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<
   const session_resources parts{
       .loop = p.loop,
       .node = tenant != nullptr ? *tenant : node_,
-      .limiter = share != nullptr ? share->limiter : limiter_,
-      .memory = share != nullptr ? share->memory : memory_,
+      .shared = of_tenant != nullptr ? *of_tenant : budget_,
       .measured = p.measured,
       .neighbours = p,
       .watcher = observer_,
@@ -398,11 +389,10 @@ std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<
   o.route = e.route;
   o.hosts = e.hosts;
   const bool sees_node = tenant == nullptr || o.admin; // metrics and profiles tell about all keyspaces
-  const http_router::helpers helpers{.reports = sees_node ? reporter_ : nullptr,
+  const http_router::helpers helpers{.paths = *paths_,
+                                     .reports = sees_node ? reporter_ : nullptr,
                                      .profiles = sees_node && (o.admin || o.profiles) ? profiler_ : nullptr};
-  const http_routes::factory make_routes = [this, helpers](service& of, http_routes::responder& client) {
-    return std::make_unique<http_router>(of, client, *paths_, helpers);
-  };
+  etcd::event_encoder& events = events_[parts.node.group_number().value()];
   switch (begun.protocol) {
   case spoken::invitation:
     break;
@@ -414,21 +404,15 @@ std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<
                                                                     .survey = survey_},
                                             begun.first);
   case spoken::http_2:
-    return std::make_unique<etcd::grpc_connection>(parts, std::move(s), o, observer_, make_routes,
-                                                   events_[parts.node.group_number().value()], begun.first);
+    return std::make_unique<etcd::http2_connection>(parts, std::move(s), o, observer_, helpers, events, begun.first);
   case spoken::http_1:
-    return std::make_unique<http_connection>(
-        parts, std::move(s), o, observer_, make_routes,
-        [this](service& of, etcd_gateway::host& host, http_routes& routes) {
-          return etcd::make_json_gateway(of, host, routes, observer_, events_[of.node().group_number().value()]);
-        },
-        begun.first);
+    return std::make_unique<etcd::http1_connection>(parts, std::move(s), o, observer_, helpers, events, begun.first);
   }
   return nullptr;
 }
 
 void client_port::add_to(session_metrics& sum) const {
-  for (const auto& p : places_)
+  for (const auto& p : loops_)
     if (p->loop.here()) sum.merge(p->measured);
 }
 
@@ -444,15 +428,15 @@ coro::task<void> client_port::stop(coro::duration at_most) {
   const coro::time_point until = home_.now() + at_most;
   while (connections() != 0 && home_.now() < until) co_await home_.timers().sleep_for(std::chrono::milliseconds(5));
   co_await tell_connections(&connection::break_off);
-  for (auto& p : places_) {
-    auto join = join_on_its_loop(&p->sessions, &p->looking);
+  for (auto& p : loops_) {
+    auto join = join_on_its_loop(&p->sessions, &p->checking);
     co_await boost::asio::co_spawn(p->loop.get_executor(), std::move(join), coro::use_task);
   }
 }
 
 coro::task<void> client_port::tell_connections(void (connection::*what)()) {
-  for (auto& p : places_) {
-    auto tell = [](place* here, void (connection::*message)()) -> coro::task<void> {
+  for (auto& p : loops_) {
+    auto tell = [](loop_state* here, void (connection::*message)()) -> coro::task<void> {
       here->closing = true;
       for (newcomer* n : here->arriving) n->stream.close();
       for (const auto& [id, c] : here->open) (c->*message)();

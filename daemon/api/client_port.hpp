@@ -6,8 +6,7 @@
 #include "coro/task_group.hpp"
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/auth/keyspace_door.hpp"
-#include "daemon/api/budget/request_limiter.hpp"
-#include "daemon/api/budget/shared_memory.hpp"
+#include "daemon/api/budget/budget.hpp"
 #include "daemon/api/opening.hpp"
 #include "daemon/api/session/connection.hpp"
 #include "daemon/api/session/diagnostics.hpp"
@@ -33,8 +32,22 @@ namespace etcd {
 class event_encoder;
 }
 
-/// Accepts clients on the TCP port and on the admin socket, recognizes the protocol by the first bytes, and spreads the
-/// connections over the loops.
+/// The client port serves quorumd's own protocol, etcd's API in gRPC and JSON, and plain HTTP, on TCP ports and on the
+/// admin socket. This class accepts the connections, spreads them over the loops, and recognizes each one's protocol by
+/// its first bytes. It is the only class that knows all protocols.
+///
+/// The folders are layers, and each includes only those before it:
+///
+///     budget    counts what clients make the member hold (budget.hpp)
+///     auth      selects a connection's keyspace, and reads its credentials
+///     session   a connection and its way to the group, for every protocol (connection.hpp, service.hpp)
+///     native    quorumd's own protocol
+///     http      health, metrics and profiles
+///     etcd      etcd's API (calls/open_calls.hpp)
+///
+/// A connection is accepted, then arriving until its first bytes, then open. It holds a slot in each state, so no
+/// client can use up descriptors or memory. Operators, health checks and monitoring have slots of their own, and reach
+/// a member whose clients have taken all others. One timer for each loop checks the deadlines of all its connections.
 class client_port {
  public:
   struct options {
@@ -76,12 +89,12 @@ class client_port {
   [[nodiscard]] coro::task<void> stop(coro::duration at_most);
 
   [[nodiscard]] std::size_t connections() const {
-    return connections_.load() + health_connections_.load() + watched_connections_.load();
+    return connections_.used() + health_connections_.used() + watched_connections_.used();
   }
   /// Bytes that requests and replies of all clients take.
-  [[nodiscard]] std::size_t held_bytes() const { return memory_.held(); }
+  [[nodiscard]] std::size_t held_bytes() const { return budget_.request_bytes.used() + budget_.reply_bytes.used(); }
   /// Bytes that watches and waiting calls of all clients take.
-  [[nodiscard]] std::size_t watched_bytes() const { return memory_.watches.held(); }
+  [[nodiscard]] std::size_t watched_bytes() const { return budget_.watch_bytes.used(); }
   /// Sets the source of metrics. Call it before serve().
   void set_reporter(reporter& r) { reporter_ = &r; }
   /// Sets the source of the keyspaces besides `default`. Call it before serve().
@@ -94,7 +107,7 @@ class client_port {
   /// Adds the measurements of the sessions on the calling loop.
   void add_to(session_metrics& sum) const;
   /// Requests of all clients that are under way.
-  [[nodiscard]] std::size_t requests() const { return limiter_.count(); }
+  [[nodiscard]] std::size_t requests() const { return budget_.requests.used(); }
 
  private:
   /// The rules of one acceptor.
@@ -104,99 +117,79 @@ class client_port {
     std::string keyspace{}; ///< empty: its clients select one
     std::uint16_t port = 0;
     /// The keyspace's share of the connections that have sent no request yet. Null without a keyspace.
-    std::unique_ptr<request_limiter> arrivals{};
+    std::unique_ptr<pool> arrivals{};
   };
   /// A connection whose protocol is not known yet.
   struct newcomer {
     coro::stream& stream;
     coro::time_point since;
-    coro::time_point until;                 ///< when it is closed if it stays silent
-    bool dismissed = false;                 ///< it was closed and logged
-    bool refused = false;                   ///< it was logged, and may still read the reason
-    const request_limiter* share = nullptr; ///< listener::arrivals
+    coro::time_point until;      ///< when it is closed if it stays silent
+    bool dismissed = false;      ///< it was closed and logged
+    bool refused = false;        ///< it was logged, and may still read the reason
+    const pool* share = nullptr; ///< listener::arrivals
   };
   /// The connections of one loop.
-  struct place : loop_clients {
-    explicit place(coro::loop& l)
+  struct loop_state : loop_clients {
+    explicit loop_state(coro::loop& l)
         : loop_clients(l)
         , sessions(l)
-        , looking(l) {}
+        , checking(l) {}
     coro::task_group sessions;
-    coro::task_group looking;      ///< joined after `sessions`
+    coro::task_group checking;     ///< joined after `sessions`
     std::list<newcomer*> arriving; ///< in the order of arrival
     session_metrics measured;
     bool closing = false;
-    bool looked_after = false;
-  };
-  /// Counts one connection while it exists.
-  class counted {
-   public:
-    /// The caller has counted the connection already.
-    explicit counted(std::atomic<std::size_t>& n)
-        : n_(&n) {}
-    counted(counted&& other) noexcept
-        : n_(std::exchange(other.n_, nullptr)) {}
-    counted& operator=(counted&& other) noexcept {
-      std::swap(n_, other.n_);
-      return *this;
-    }
-    ~counted() {
-      if (n_ != nullptr) n_->fetch_sub(1);
-    }
-
-   private:
-    std::atomic<std::size_t>* n_;
+    bool is_checked = false;
   };
   void accept_at(std::unique_ptr<coro::acceptor> a, listener at);
   coro::task<void> run_accepting(std::shared_ptr<coro::acceptor> a, const listener* at);
-  void admit(place& p, std::unique_ptr<coro::stream> s, const listener& at);
-  void admit_watched(place& p, std::unique_ptr<coro::stream> s, const listener& at);
-  coro::task<void> turn_away(std::unique_ptr<coro::stream> s, wire::request_errc why, std::string text, counted one);
-  /// Takes one of `most` places, if one is free.
-  [[nodiscard]] static std::optional<counted> enter(std::atomic<std::size_t>& places, std::size_t most);
-  coro::task<void> run_looking_after(place* p);
-  coro::task<void> serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o, const listener* at,
-                                 counted one);
-  [[nodiscard]] coro::task<std::unique_ptr<connection>> welcome(place* p, std::unique_ptr<coro::stream> s,
+  void admit(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at, reservation arrival);
+  void admit_watched(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at);
+  coro::task<void> turn_away(std::unique_ptr<coro::stream> s, wire::request_errc why, std::string text,
+                             reservation slot);
+  coro::task<void> run_checks(loop_state* p);
+  coro::task<void> serve_counted(loop_state* p, std::unique_ptr<coro::stream> s, session_options o, const listener* at,
+                                 reservation slot, reservation arrival);
+  [[nodiscard]] coro::task<std::unique_ptr<connection>> welcome(loop_state* p, std::unique_ptr<coro::stream> s,
                                                                 session_options o, const listener* at);
-  [[nodiscard]] coro::task<void> refuse(place* p, coro::stream* s, opening begun, keyspace_door::refusal why);
-  [[nodiscard]] std::unique_ptr<connection> open_session(place& p, std::unique_ptr<coro::stream> s, session_options o,
-                                                         const opening& begun, const keyspace_door::entry& e);
-  [[nodiscard]] coro::task<void> hand_out_invitation(place* p, coro::stream* s);
-  void look_after_soon(place& p);
-  void look_after_all(place& p);
-  [[nodiscard]] bool handshakes_are_full() const { return handshakes_.load() >= options_.handshakes_max; }
-  [[nodiscard]] bool places_are_scarce() const;
-  void recall_places(place& p);
+  [[nodiscard]] coro::task<void> refuse(loop_state* p, coro::stream* s, opening begun, keyspace_door::refusal why);
+  [[nodiscard]] std::unique_ptr<connection> open_session(loop_state& p, std::unique_ptr<coro::stream> s,
+                                                         session_options o, const opening& begun,
+                                                         const keyspace_door::entry& e);
+  [[nodiscard]] coro::task<void> hand_out_invitation(loop_state* p, coro::stream* s);
+  void schedule_checks(loop_state& p);
+  void check_all(loop_state& p);
+
+  [[nodiscard]] bool slots_are_scarce() const;
+  void shed_connections(loop_state& p);
   coro::task<void> tell_connections(void (connection::*what)());
 
   coro::loop& home_;
   node::keyspace_host& node_;
   const options options_;
   observer& observer_;
-  request_limiter limiter_;
-  request_limiter arrivals_; ///< the whole of all listener::arrivals
-  shared_memory memory_;
-  tenant_shares shares_;
+  member_budget budget_;
+  // Slots of connections. Only the home loop takes them, except those of handshakes.
+  pool connections_; ///< its limit depends on the client and on the memory: see admit()
+  pool health_connections_{options_.health_clients_more};
+  pool watched_connections_{watched_max};
+  pool handshakes_{options_.handshakes_max};
+  pool leaving_{leaving_max};
+  pool arrivals_; ///< the parent of all listener::arrivals
   keyspace_door door_;
   invitations invited_;
   reporter* reporter_ = nullptr;
   profiler* profiler_ = nullptr;
   std::vector<etcd::event_encoder> events_; ///< one for each group, used on its loop
   std::unique_ptr<const etcd_paths> paths_;
-  std::vector<std::unique_ptr<place>> places_;
+  std::vector<std::unique_ptr<loop_state>> loops_;
   client_survey survey_;
   /// It begins at a random number, so an id is unlikely to name a connection of another member or start.
   std::atomic<std::uint64_t> last_id_{node_.self().boot.value() % (std::uint64_t{1} << 47)};
-  std::size_t next_place_ = 0;
+  std::size_t next_loop_ = 0;
   coro::task_group accepting_;
   std::vector<std::shared_ptr<coro::acceptor>> acceptors_;
   std::list<listener> listeners_; ///< the loops of the connections read its elements
-  std::atomic<std::size_t> connections_{0};
-  std::atomic<std::size_t> health_connections_{0};
-  std::atomic<std::size_t> watched_connections_{0};
-  std::atomic<std::size_t> handshakes_{0};
-  std::atomic<std::size_t> leaving_{0};
 };
 
 } // namespace quorumd::api

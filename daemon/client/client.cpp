@@ -45,11 +45,13 @@ bool is_too_large(const client_body& body) {
 
 /// Whether the request may change something, so that its outcome can be unknown.
 bool may_change(const client_body& body) {
-  if (std::holds_alternative<member_change>(body) || std::holds_alternative<leader_transfer>(body)) return true;
   if (const auto* p = std::get_if<password_request>(&body)) return p->what != password_use::log_in;
-  if (const auto* k = std::get_if<keyspace_request>(&body)) return changes_keyspaces(k->action);
   const auto* c = std::get_if<kv::command>(&body);
-  if (c == nullptr) return false;
+  const auto is_admin_change = []<class Request>(const Request& r) {
+    if constexpr (admin_request<Request>) return r.rules().changes;
+    return false;
+  };
+  if (c == nullptr) return std::visit(is_admin_change, body);
   const auto* t = std::get_if<kv::txn>(c);
   return t == nullptr || !kv::only_reads(*t);
 }
@@ -65,7 +67,7 @@ std::string describe(const client_error& e) {
                              : e.code == request_errc::store ? e.store.message()
                                                              : std::string();
   if (!out.empty() && !detail.empty()) out += ": ";
-  return out + detail;
+  return out + detail + std::string(advice_for(e.detail));
 }
 
 } // namespace
@@ -235,11 +237,12 @@ client::verdict client::judge(client_call& c) const {
                                   "the outcome is unknown: no reply before the deadline")};
     if (c.encoded) return {.error = call_error(request_errc::timeout, endpoint_name_, "no reply before the deadline")};
     return {.error = call_error(request_errc::none, "",
-                                last_failure_.empty() ? "no connection before the deadline" : last_failure_)};
+                                last_failure_.empty() ? "no connection before the deadline" : last_failure_, {},
+                                last_causes_)};
   case call_end::stopped:
     return {.error = call_error(request_errc::none, endpoint_name_, "the client was stopped")};
   default:
-    return {.error = call_error(turned_away_, "", last_failure_, log_in_error_)};
+    return {.error = call_error(turned_away_, "", last_failure_, log_in_error_, last_causes_)};
   }
 }
 

@@ -66,15 +66,25 @@ struct client_answer {
   std::vector<chunk_ref> pages{}; ///< further bytes, if the answer came in pages
 };
 
+/// Why the endpoints of a round gave no connection.
+struct dial_failures {
+  bool log_in_failed = false;
+  bool knows_no_keyspaces = false; ///< a server is too old for the client's keyspace
+  bool is_denied = false;          ///< an admin socket does not admit this user
+  std::vector<boost::system::error_code> of_streams{};
+};
+
 /// Why a call failed.
 class call_error {
  public:
   call_error() = default;
-  call_error(request_errc code, std::string endpoint, const std::string& what, kv::error store = {})
+  call_error(request_errc code, std::string endpoint, const std::string& what, kv::error store = {},
+             dial_failures dial = {})
       : code_(code)
       , endpoint_(std::move(endpoint))
       , message_(endpoint_.empty() ? what : endpoint_ + ": " + what)
-      , store_(store) {}
+      , store_(store)
+      , dial_(std::move(dial)) {}
 
   /// The server's error code. If the client gave up: `unknown`, `not_applied` or `timeout`; `none` if no endpoint could
   /// be reached. Only after `unknown` a command may have taken effect, or may yet do so.
@@ -84,6 +94,8 @@ class call_error {
   [[nodiscard]] const std::string& message() const { return message_; }
   /// The store's error, if the code is `store`.
   [[nodiscard]] const kv::error& store() const { return store_; }
+  /// Empty unless the call found no connection.
+  [[nodiscard]] const dial_failures& dial() const { return dial_; }
   /// Whether the cluster has refused the request itself, so that a retry would not help.
   [[nodiscard]] bool is_refusal() const {
     return code_ == request_errc::store || code_ == request_errc::denied || code_ == request_errc::no_space ||
@@ -105,11 +117,12 @@ class call_error {
   std::string endpoint_;
   std::string message_;
   kv::error store_;
+  dial_failures dial_;
 };
 [[noreturn]] void throw_exception_from_error(const call_error& e, const boost::source_location& where);
 
 using call_result = boost::system::result<client_answer, call_error>;
-using client_body = decltype(client_request::body);
+using client_body = request_body;
 
 struct client_counters {
   std::uint64_t connections = 0; ///< connections made, including the hello
@@ -239,6 +252,7 @@ class client {
   void close_stream();
   [[nodiscard]] std::chrono::milliseconds share_of(std::chrono::milliseconds left) const;
   [[nodiscard]] std::chrono::milliseconds dial_limit();
+  std::string note_stream_error(const boost::system::error_code& e);
   void dial_failed(const client_endpoint& at, const std::string& why);
   void lose_connection(const std::string& why);
   void follow(std::string_view leader);
@@ -302,7 +316,9 @@ class client {
   /// `refused` or `denied` if that endpoint turned the client away from its keyspace.
   request_errc turned_away_ = request_errc::none;
   std::string failures_; ///< the errors of this round
+  dial_failures causes_; ///< the same, for programs
   std::string last_failure_;
+  dial_failures last_causes_;
   std::string why_lost_;
   client_counters counters_;
 };

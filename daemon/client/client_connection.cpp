@@ -93,7 +93,7 @@ coro::task<std::string> client::establish(client_endpoint to) {
   } else {
     made = co_await network_.connect_local(loop_, to.socket_path);
   }
-  if (made.has_error()) co_return made.error().message();
+  if (made.has_error()) co_return note_stream_error(made.error());
   stream_ = std::move(*made);
   reader_ = wire::frame_reader(client_reply_frame_max);
   out_.clear();
@@ -123,6 +123,7 @@ coro::task<std::string> client::establish(client_endpoint to) {
   rounds_ = 0;
   failed_in_round_ = 0;
   failures_.clear();
+  causes_ = {};
   ++counters_.connections;
   calls_.for_each_open([this](client_call& c) {
     if (!c.encoded) complete(c, call_end::connected);
@@ -192,6 +193,7 @@ coro::task<std::string> client::await_hello() {
         token_.clear();
         if (e->store.code() == kv::errc::auth_is_off) co_return std::string();
         log_in_error_ = e->store;
+        causes_.log_in_failed = true;
         co_return "the log-in as '" + options_.user + "' failed: " + e->store.message();
       }
       if (e != nullptr) co_return take_refusal(reply->id, *e);
@@ -211,8 +213,11 @@ coro::task<std::string> client::await_hello() {
 
 /// Returns why there is no connection. An error with id 0 concerns the connection itself.
 std::string client::take_refusal(std::uint64_t id, const client_error& e) {
-  if (id == 0 && e.code == request_errc::invalid && !greeting_for_keyspace(options_.keyspace).empty())
+  if (id == 0 && e.code == request_errc::invalid && !greeting_for_keyspace(options_.keyspace).empty()) {
+    causes_.knows_no_keyspaces = true;
     return "this server knows no keyspaces, so it cannot serve '" + options_.keyspace + "'. Upgrade it";
+  }
+  if (id == 0 && e.code == request_errc::denied) causes_.is_denied = true;
   if (id == 0 && (e.code == request_errc::refused || e.code == request_errc::denied)) turned_away_ = e.code;
   return std::string(name_of(e.code)) + (e.text.empty() ? "" : ": ") + std::string(e.text);
 }
@@ -260,7 +265,7 @@ std::string client::take_bytes() {
     return up_ ? "the server closed the connection"
                : "the server closed the connection without an answer. Perhaps this is the port for members "
                  "(listen.peer). Use the one for clients (listen.client). If it expects TLS, name its CA with --cacert";
-  return "the connection broke: " + n.error().message();
+  return "the connection broke: " + note_stream_error(n.error());
 }
 
 std::string client::take_frames() {
@@ -307,7 +312,7 @@ bool client::flush(coro::stream& s) {
     ++counters_.writes;
     if (n.has_error()) {
       if (n.error() == boost::asio::error::would_block) return false;
-      why_lost_ = "the connection broke: " + n.error().message();
+      why_lost_ = "the connection broke: " + note_stream_error(n.error());
       out_.clear();
       return true; // the reader ends the connection after it has read the remaining replies
     }
@@ -335,18 +340,26 @@ coro::task<void> client::run_writer() {
   }
 }
 
+/// Returns the error's text.
+std::string client::note_stream_error(const boost::system::error_code& e) {
+  if (!up_) causes_.of_streams.push_back(e);
+  return e.message();
+}
+
 void client::dial_failed(const client_endpoint& at, const std::string& why) {
   const std::string failure = at.name() + ": " + why;
   // Every other member would refuse it too.
   const bool is_final = call_error::is_refused_log_in(log_in_error_) || turned_away_ != request_errc::none;
   if (std::exchange(redirect_, std::nullopt) && !is_final) {
     last_failure_ = failure;
+    last_causes_ = causes_;
     return;
   }
   failures_ = is_final || failures_.empty() ? failure : failures_ + "; " + failure;
   next_ = (next_ + 1) % options_.endpoints.size();
   if (++failed_in_round_ < options_.endpoints.size() && !is_final) return;
   last_failure_ = std::exchange(failures_, {});
+  last_causes_ = std::exchange(causes_, {});
   failed_in_round_ = 0;
   ++rounds_;
   if (options_.patient && !is_final) return;

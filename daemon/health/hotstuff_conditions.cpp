@@ -3,6 +3,7 @@
 #include "config/phrases/phrases.hpp"
 #include "config/values.hpp"
 #include "daemon/kv/quota.hpp"
+#include "daemon/protocol/error_detail.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,7 +13,7 @@ namespace {
 
 using phrases::counted;
 using phrases::escaped_text;
-using phrases::short_bytes;
+using phrases::size_text;
 
 struct voter_words {
   const char* name; ///< in JSON
@@ -130,7 +131,7 @@ void add_quota_conditions(std::vector<condition>& all, const client::hotstuff_re
 } // namespace
 
 std::string usage_of(const client::seat_row& s) {
-  return short_bytes(static_cast<double>(s.used_bytes)) +
+  return size_text(static_cast<double>(s.used_bytes)) +
          (s.quota_bytes == 0 ? "" : " of " + config::format_size(s.quota_bytes));
 }
 
@@ -156,12 +157,13 @@ std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, sta
   const bool is_outside = h.epoch == 0 || std::ranges::none_of(rows, [&](const auto& r) {
                             return r.hotstuff && std::ranges::count(h.seats, r.id, &client::seat_row::id) != 0;
                           });
+  const bool is_time_ahead = h.is_time_ahead || client::earlier_text::is_time_ahead(h.waits);
   if (!h.waits.empty())
     all.push_back({.code = name_of(is_outside ? code::not_serving : code::change_waits),
                    .how = is_outside ? stops : threatens,
-                   .title = is_outside                                   ? "This member serves no clients"
-                            : h.waits.starts_with(client::time_is_ahead) ? "Leases do not expire"
-                                                                         : "A change waits",
+                   .title = is_outside      ? "This member serves no clients"
+                            : is_time_ahead ? "Leases do not expire"
+                                            : "A change waits",
                    .text = "Reason: " + escaped_text(h.waits) + ".",
                    .advice = "If this lasts, see docs/operating/hotstuff-recovery.md."});
   if (3 * reached <= 2 * h.total())

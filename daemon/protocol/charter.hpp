@@ -1,6 +1,8 @@
 #pragma once
 
 #include "consensus/types/ids.hpp"
+#include "daemon/protocol/fields.hpp"
+#include "daemon/protocol/members.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -27,9 +29,7 @@ enum class voter_state : std::uint8_t {
 [[nodiscard]] constexpr bool is_fault(voter_state s) {
   return s > voter_state::timed_out;
 }
-[[nodiscard]] constexpr voter_state voter_state_of(std::uint8_t number) {
-  return std::min(voter_state{number}, voter_state::not_voting);
-}
+inline constexpr clamped any_voter_state{voter_state::sound, voter_state::not_voting};
 
 /// A member of the charter, as the answering member sees it.
 struct seat_row {
@@ -49,6 +49,20 @@ struct seat_row {
   friend bool operator==(const seat_row&, const seat_row&) = default;
 };
 
+void fields(auto& f, is<seat_row> auto& m) {
+  f("id", m.id);
+  f("name", m.name);
+  f("weight", m.weight);
+  f("connected", m.connected);
+  f("accused", m.accused);
+  f("refused", m.refused);
+  f("approves", m.approves);
+  f("usedBytes", m.used_bytes);
+  f("quotaBytes", m.quota_bytes);
+  f("state", m.state, any_voter_state);
+  f("cutFrom", m.cut_from);
+}
+
 /// A member's own view of its cluster. Another member's word counts only against that member.
 struct hotstuff_report {
   std::uint64_t epoch = 0; ///< 0: the member waits for its first snapshot
@@ -64,6 +78,7 @@ struct hotstuff_report {
   bool counts_usage = false;
   std::uint64_t unowned_bytes = 0; ///< the keys that count for no member
   std::uint64_t stalled_ms = 0;    ///< how long its writes have not committed; 0: they do
+  bool is_time_ahead = false;      ///< `waits` says that wrong clocks have left the log's time in the future
 
   [[nodiscard]] std::uint64_t total() const {
     std::uint64_t sum = 0;
@@ -81,14 +96,39 @@ struct hotstuff_report {
   friend bool operator==(const hotstuff_report&, const hotstuff_report&) = default;
 };
 
-/// Begins hotstuff_report::waits while wrong clocks have left the log's time in the future.
-inline constexpr const char* time_is_ahead = "the cluster's time is ahead";
+void fields(auto& f, is<hotstuff_report> auto& m) {
+  f("epoch", m.epoch);
+  f("view", m.view);
+  f("height", m.height);
+  f("serial", m.serial);
+  f("charter", m.charter);
+  f("timeoutMs", m.timeout_ms);
+  f("nextRowMs", m.next_row_ms);
+  f("waits", m.waits);
+  f("seats", m.seats, at_most(member_rows_max));
+  f("level", m.level);
+  f("countsUsage", m.counts_usage);
+  f("unownedBytes", m.unowned_bytes);
+  f("stalledMs", m.stalled_ms);
+  f("isTimeAhead", m.is_time_ahead);
+}
 
 /// Asks for the charter in force. With `approves`, the member first approves that encoded charter, which only the admin
 /// socket allows. ledger::withdrawal() in its place withdraws the approval.
 struct charter_request {
   std::string approves;
+
+  static constexpr const char* wire_name = "charter";
+  [[nodiscard]] request_rules rules() const {
+    constexpr std::size_t charter_bytes = 8192;
+    return {.right = approves.empty() ? kv::action::see_cluster : kv::action::change_cluster,
+            .bytes = approves.size() + charter_bytes};
+  }
 };
+
+void fields(auto& f, is<charter_request> auto& m) {
+  f("charter", m.approves);
+}
 
 /// A text and the accused member's signature of it.
 struct signed_text {
@@ -97,9 +137,22 @@ struct signed_text {
   std::string signature;
 };
 
+void fields(auto& f, is<signed_text> auto& m) {
+  f("member", m.member);
+  f("text", m.text);
+  f("signature", m.signature);
+}
+
 struct charter_reply {
   std::string charter;               ///< ledger::encode()
   std::vector<signed_text> evidence; ///< two votes for each accused member
+
+  static constexpr const char* wire_name = "charter";
 };
+
+void fields(auto& f, is<charter_reply> auto& m) {
+  f("charter", m.charter);
+  f("evidence", m.evidence, at_most(member_rows_max));
+}
 
 } // namespace quorumd::client

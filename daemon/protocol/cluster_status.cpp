@@ -1,5 +1,7 @@
 #include "daemon/protocol/cluster_status.hpp"
+#include "daemon/protocol/field_codec.hpp"
 #include "daemon/protocol/members.hpp"
+#include "daemon/protocol/schema/client.capnp.h"
 #include "daemon/protocol/timetable.hpp"
 
 namespace quorumd::client {
@@ -69,6 +71,16 @@ std::string beyond_bounds(const member_change& c) {
     if (m.timetable.size() > timetable_bytes_max) return longer(m.timetable, "a timetable", timetable_bytes_max);
   }
   return {};
+}
+
+std::vector<std::byte> encode_status(const status_row& r) {
+  std::vector<std::byte> bytes = encode_root<schema::StatusRow>(r);
+  QUORUMD_INVARIANT(bytes.size() <= wire::status_bytes_max, "a status is within its bound");
+  return bytes;
+}
+
+wire::decoded<status_row> decode_status(std::span<const std::byte> bytes) {
+  return decode_root<schema::StatusRow, status_row>(bytes);
 }
 
 } // namespace quorumd::client

@@ -1,10 +1,12 @@
 #pragma once
 
 #include "consensus/raft/ready.hpp"
+#include "consensus/types/configuration.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/protocol/charter.hpp"
 #include "daemon/protocol/condition.hpp"
+#include "daemon/protocol/fields.hpp"
 #include "daemon/protocol/member_routes.hpp"
 #include "daemon/protocol/timing_report.hpp"
 #include "wire/codec_error.hpp"
@@ -30,6 +32,12 @@ struct state_mark {
 
   friend bool operator==(const state_mark&, const state_mark&) = default;
 };
+
+void fields(auto& f, is<state_mark> auto& m) {
+  f("index", m.index);
+  f("hash", m.hash);
+  f("revision", m.revision);
+}
 /// Maximum marks in a status_row.
 inline constexpr std::size_t state_marks_max = 64;
 
@@ -52,6 +60,17 @@ struct group_report {
 
   friend bool operator==(const group_report&, const group_report&) = default;
 };
+
+void fields(auto& f, is<group_report> auto& m) {
+  f("leader", m.leader);
+  f("term", m.term);
+  f("commit", m.commit);
+  f("applied", m.applied);
+  f("ready", m.ready);
+  f("marks", m.marks, at_most(state_marks_max).or_null());
+  f("corrupt", m.corrupt);
+  f("earlierCommit", m.earlier_commit);
+}
 
 /// The status of a node and one of its groups: a row of the status table.
 struct status_row {
@@ -120,6 +139,64 @@ struct status_row {
   }
   friend bool operator==(const status_row&, const status_row&) = default;
 };
+
+void fields(auto& f, is<status_row> auto& m) {
+  f("id", m.id);
+  f("name", m.name);
+  f("address", m.address);
+  f("version", m.version);
+  f("group", m.group);
+  f("role", m.role, up_to{raft::role::leader});
+  f("leader", m.leader);
+  f("term", m.term);
+  f("commit", m.commit);
+  f("applied", m.applied);
+  f("revision", m.revision);
+  f("keys", m.keys);
+  f("diskBytes", m.disk_bytes);
+  f("lag", m.lag);
+  f("accepting", m.accepting);
+  f("storeBytes", m.store_bytes);
+  f("historyBytes", m.history_bytes);
+  f("speaks", m.speaks);
+  f("witness", m.witness);
+  f("keysHash", m.keys_hash);
+  f("compacted", m.compacted);
+  f("learner", m.learner);
+  f("open", m.open);
+  f("ofKeyspace", m.of_keyspace);
+  f("certificateDays", m.certificate_days);
+  f("hasKeyspaces", m.has_keyspaces);
+  f("memoryBytes", m.memory_bytes);
+  f("storesBytes", m.stores_bytes);
+  f("corrupt", m.corrupt);
+  f("error", m.error);
+  f("refused", m.refused);
+  f("split", m.split);
+  f("unreached", m.unreached, clipped_to(voters_max).or_null());
+  f("soleCopy", m.sole_copy);
+  f("defaultClosure", m.default_closure);
+  f("logBacklogS", m.log_backlog_s);
+  f("calendarMs", m.calendar_ms);
+  f("clockSkewMs", m.clock_skew_ms, clamped{-INT64_MAX, INT64_MAX});
+  f("votes", m.votes, any_voter_state);
+  f("loading", m.loading);
+  f("archivedMs", m.archived_ms);
+  f("earlierCommit", m.earlier_commit);
+  f("lacksEntries", m.lacks_entries);
+  f("diverged", m.diverged);
+  f("historyYields", m.history_yields);
+  f("memoryShort", m.memory_short);
+  f("routes", m.routes);
+  f("memoryAlarm", m.memory_alarm);
+  f("settings", m.settings);
+  f("hotstuff", m.hotstuff);
+  f("timing", m.timing, if_known());
+  f("reported", m.reported, cut_to(conditions_max).within_bytes(reported_bytes_max).or_null());
+  f("assessed", m.assessed, cut_to(conditions_max));
+  f("marks", m.marks, at_most(state_marks_max).or_null());
+  f("further", m.further, at_most(wire::groups_max - 1).or_null());
+}
 
 /// The encoding that members send to each other (wire::status_answer): at most wire::status_bytes_max.
 [[nodiscard]] std::vector<std::byte> encode_status(const status_row& r);

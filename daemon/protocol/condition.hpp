@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/protocol/fields.hpp"
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -16,6 +17,13 @@ enum class severity : std::uint8_t {
 [[nodiscard]] constexpr const char* name_of(severity s) {
   return s == severity::stops ? "stops" : s == severity::threatens ? "threatens" : "note";
 }
+
+// Limits of a status. Anything beyond them is left out.
+inline constexpr std::size_t conditions_max = 128;
+inline constexpr std::size_t condition_text_max = 2048;
+inline constexpr std::size_t condition_commands_max = 4;
+/// The encoded size of the conditions that one member reports to the others.
+inline constexpr std::size_t reported_bytes_max = std::size_t{12} * 1024;
 
 /// A fact about the cluster's health that an operator should know. daemon/health/catalog.hpp lists the codes. They
 /// travel as text, so a command shows the conditions of later versions too.
@@ -36,11 +44,17 @@ struct condition {
   friend bool operator==(const condition&, const condition&) = default;
 };
 
-// Limits of a status. Anything beyond them is left out.
-inline constexpr std::size_t conditions_max = 128;
-inline constexpr std::size_t condition_text_max = 2048;
-inline constexpr std::size_t condition_commands_max = 4;
-/// The encoded size of the conditions that one member reports to the others.
-inline constexpr std::size_t reported_bytes_max = std::size_t{12} * 1024;
+void fields(auto& f, is<condition> auto& m) {
+  constexpr size_rule text = clipped_to(condition_text_max);
+  f("code", m.code, text);
+  f("severity", m.how, clamped{severity::stops, severity::note});
+  f("member", m.member, text);
+  f("subject", m.subject, text);
+  f("title", m.title, text);
+  f("text", m.text, text);
+  f("advice", m.advice, text);
+  f("commands", m.commands, cut_to(condition_commands_max).or_null(), text);
+  f("sinceMs", m.since_ms);
+}
 
 } // namespace quorumd::client

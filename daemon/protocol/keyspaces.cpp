@@ -1,6 +1,8 @@
 #include "daemon/protocol/keyspaces.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/protocol/field_codec.hpp"
+#include "daemon/protocol/schema/client.capnp.h"
 
 #include <algorithm>
 
@@ -40,6 +42,17 @@ std::string greeting_for_keyspace(std::string_view name) {
   if (name.empty() || name == default_keyspace) return {};
   QUORUMD_INVARIANT(name.size() <= keyspace_name_max, "the caller has checked the name of the keyspace");
   return std::string(keyspace_greeting) + static_cast<char>(name.size()) + std::string(name);
+}
+
+std::string encode_keyspace(const keyspace_record& r) {
+  const std::vector<std::byte> bytes = encode_root<schema::KeyspaceRecord>(r);
+  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+wire::decoded<keyspace_record> decode_keyspace(std::string_view bytes) {
+  std::vector<std::uint64_t> aligned(wire::detail::data_words(bytes.size()));
+  std::ranges::copy(bytes, reinterpret_cast<char*>(aligned.data()));
+  return decode_root<schema::KeyspaceRecord, keyspace_record>(std::as_bytes(std::span(aligned)).first(bytes.size()));
 }
 
 } // namespace quorumd::client

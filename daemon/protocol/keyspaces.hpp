@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/kv/keyspace_id.hpp"
+#include "daemon/protocol/fields.hpp"
 #include "wire/codec_error.hpp"
 
 #include <cstddef>
@@ -37,6 +38,15 @@ struct keyspace_settings {
   friend bool operator==(const keyspace_settings&, const keyspace_settings&) = default;
 };
 
+void fields(auto& f, is<keyspace_settings> auto& m) {
+  f("open", m.open);
+  f("certificates", m.certificates, at_most(keyspace_certificates_max), at_most(keyspace_certificate_bytes_max));
+  f("quotaBytes", m.quota_bytes);
+  f("connectionsMax", m.connections_max);
+  f("watchesBytesMax", m.watches_bytes_max);
+  f("queuesBytesMax", m.queues_bytes_max);
+}
+
 enum class keyspace_state : std::uint8_t {
   ready = 0,
   loading = 1,  ///< it takes the parts of a snapshot
@@ -52,6 +62,13 @@ struct keyspace_record {
   friend bool operator==(const keyspace_record&, const keyspace_record&) = default;
 };
 
+void fields(auto& f, is<keyspace_record> auto& m) {
+  f("name", m.name, at_most(keyspace_name_max));
+  f("settings", m.settings);
+  f("state", m.state, up_to{keyspace_state::building});
+  f("group", m.group);
+}
+
 /// A keyspace, with its figures at the answering member.
 struct keyspace_row {
   keyspace_record record;
@@ -66,6 +83,19 @@ struct keyspace_row {
   bool has_users = false;        ///< its authentication is on
   std::uint64_t recent_work = 0; ///< orders the busiest keyspaces; stays inside the member
 };
+
+void fields(auto& f, is<keyspace_row> auto& m) {
+  f("record", m.record);
+  f("id", m.id);
+  f("revision", m.revision);
+  f("keys", m.keys);
+  f("storedBytes", m.stored_bytes);
+  f("leases", m.leases);
+  f("watches", m.watches);
+  f("requests", m.requests);
+  f("writes", m.writes);
+  f("hasUsers", m.has_users);
+}
 
 enum class keyspace_action : std::uint8_t {
   list = 0, ///< the keyspaces after `name`, by name
@@ -93,13 +123,41 @@ struct keyspace_request {
   keyspace_settings before{};
   std::uint32_t part = 0; ///< counts from 0
   std::string bytes{};    ///< `load`: one block of node::state_blocks
+
+  static constexpr const char* wire_name = "keyspace";
+  [[nodiscard]] request_rules rules() const {
+    constexpr std::size_t row_bytes = 256;
+    const bool changes = changes_keyspaces(action);
+    const std::size_t rows = changes || action == keyspace_action::show ? 1 : keyspace_rows_max;
+    return {.right = changes ? kv::action::change_cluster : kv::action::inspect,
+            .changes = changes,
+            .bytes = bytes.size() + rows * row_bytes};
+  }
 };
+
+void fields(auto& f, is<keyspace_request> auto& m) {
+  f("action", m.action, up_to{keyspace_action::busiest});
+  f("name", m.name, at_most(keyspace_name_max));
+  f("id", m.id);
+  f("settings", m.settings);
+  f("before", m.before);
+  f("part", m.part);
+  f("bytes", m.bytes, at_most(keyspace_part_bytes_max));
+}
 
 struct keyspaces_reply {
   std::vector<keyspace_row> rows{};
   bool more = false;       ///< `list`: further rows follow
   std::uint64_t total = 0; ///< keyspaces besides `default`
+
+  static constexpr const char* wire_name = "keyspaces";
 };
+
+void fields(auto& f, is<keyspaces_reply> auto& m) {
+  const bool is_cut = f("rows", m.rows, cut_to(keyspace_rows_max));
+  f("more", m.more, or_if{is_cut});
+  f("total", m.total);
+}
 
 /// Why this cannot be the name of a new keyspace; empty if it can. A name is a label of DNS in lower case.
 [[nodiscard]] std::string objection_to_keyspace_name(std::string_view name);

@@ -7,6 +7,8 @@
 #include "daemon/kv/watch.hpp"
 #include "daemon/protocol/clients.hpp"
 #include "daemon/protocol/cluster_status.hpp"
+#include "daemon/protocol/error_detail.hpp"
+#include "daemon/protocol/fields.hpp"
 #include "daemon/protocol/keyspaces.hpp"
 #include "daemon/protocol/links.hpp"
 #include "daemon/protocol/log_shipping.hpp"
@@ -58,7 +60,17 @@ struct client_hello {
   std::string_view software;
   bool bulk = false;        ///< let the requests of other clients go first
   std::string_view token{}; ///< from a log-in: the caller of all later requests; empty: the caller stays
+
+  static constexpr const char* wire_name = "hello";
 };
+
+void fields(auto& f, is<client_hello> auto& m) {
+  f("versionMin", m.version_min);
+  f("versionMax", m.version_max);
+  f("software", m.software);
+  f("bulk", m.bulk);
+  f("token", m.token);
+}
 
 /// A linearizable read, or a read of this node's own state.
 struct range_read {
@@ -77,13 +89,28 @@ struct range_read {
 /// Asks for the status of every member, or of this node alone.
 struct status_request {
   bool all = false;
+
+  static constexpr const char* wire_name = "status";
+  [[nodiscard]] static request_rules rules() { return {.right = kv::action::see_cluster, .bytes_per_member = 2048}; }
 };
 
+void fields(auto& f, is<status_request> auto& m) {
+  f("status", m.all);
+}
+
 /// Asks whether this node can serve a linearizable read.
-struct health_request {};
+struct health_request {
+  static constexpr const char* wire_name = "health";
+};
+
+void fields(auto&, is<health_request> auto&) {}
 
 /// Asks for this node's measurements.
-struct metrics_request {};
+struct metrics_request {
+  static constexpr const char* wire_name = "metrics";
+};
+
+void fields(auto&, is<metrics_request> auto&) {}
 
 enum class profile_kind : std::uint8_t { cpu = 0, heap = 1 };
 
@@ -92,7 +119,14 @@ enum class profile_kind : std::uint8_t { cpu = 0, heap = 1 };
 struct profile_request {
   profile_kind kind = profile_kind::cpu;
   std::chrono::seconds length{0};
+
+  static constexpr const char* wire_name = "profile";
 };
+
+void fields(auto& f, is<profile_request> auto& m) {
+  f("kind", m.kind, up_to{profile_kind::heap});
+  f("seconds", m.length);
+}
 
 /// Opens a snapshot for copying, or asks for a piece of an open one. Without a handle: opens one that includes
 /// everything that the node has applied by now, or at least up to the index `at_least`. If there is none yet, the node
@@ -107,7 +141,19 @@ struct snapshot_request {
   bool stale = false;
   bool for_archive = false; ///< the copy is no backup until the archiver reports it as stored
   bool abandons = false;    ///< the handle's client has left; stays inside the member
+
+  static constexpr const char* wire_name = "snapshot";
+  [[nodiscard]] static request_rules rules() { return {.right = kv::action::copy_state}; }
 };
+
+void fields(auto& f, is<snapshot_request> auto& m) {
+  f("handle", m.handle);
+  f("offset", m.offset);
+  f("atLeast", m.at_least);
+  f("group", m.group);
+  f("stale", m.stale);
+  f("forArchive", m.for_archive);
+}
 
 /// Asks for all changes of keys from a place in history on, in order. The answer comes as soon as there are changes, or
 /// after `wait`. It says where to continue, on any member. So a client that asks again and again sees each change once.
@@ -128,19 +174,47 @@ struct password_request {
   password_use what = password_use::log_in;
   std::string_view name;
   std::string_view password;
+
+  static constexpr const char* wire_name = "password";
 };
 
-/// Asks which clients of the answering node watch a key.
+void fields(auto& f, is<password_request> auto& m) {
+  f("what", m.what, up_to{password_use::set_password});
+  f("name", m.name);
+  f("password", m.password);
+}
+
+/// Asks which clients of the answering node watch a key. The answer names other clients and their ranges.
 struct watchers_request {
-  std::string_view key;
+  std::string key;
+
+  static constexpr const char* wire_name = "watchers";
+  [[nodiscard]] request_rules rules() const { return {.right = kv::action::inspect, .bytes = key.size() + 512}; }
 };
+
+void fields(auto& f, is<watchers_request> auto& m) {
+  f("watchers", m.key);
+}
 
 /// A question that the answering node passes on to a member, over their stream. Only on the admin socket, whose users
 /// may be unable to use the other members' client ports.
 struct member_question {
   node_id member;
   std::variant<metrics_request, watchers_request, links_request, clients_request> what;
+
+  static constexpr const char* wire_name = "askMember";
+  [[nodiscard]] request_rules rules() const {
+    const auto* const clients = std::get_if<clients_request>(&what);
+    const auto* const watchers = std::get_if<watchers_request>(&what);
+    return {.right = clients != nullptr ? clients->rules().right : kv::action::inspect,
+            .bytes = wire::relayed_bytes_max + (watchers != nullptr ? watchers->key.size() : 0)};
+  }
 };
+
+void fields(auto& f, is<member_question> auto& m) {
+  f("member", m.member);
+  f.one_of(m.what);
+}
 
 /// The time limits of a request.
 struct request_limits {
@@ -158,15 +232,17 @@ struct request_limits {
   std::chrono::milliseconds leader_wait{0};
 };
 
+using request_body =
+    std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request,
+                 profile_request, members_request, member_change, leader_transfer, join_request, snapshot_request,
+                 watch_request, password_request, watchers_request, invitation_request, member_question, links_request,
+                 charter_request, keyspace_request, site_report, log_request, clients_request>;
+
 struct client_request {
   std::uint64_t id = 0;
   request_limits limits;
   kv::session_call call; ///< set if the body is a session's command
-  std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request, profile_request,
-               members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request,
-               password_request, watchers_request, invitation_request, member_question, links_request, charter_request,
-               keyspace_request, site_report, log_request, clients_request>
-      body;
+  request_body body;
 };
 
 struct hello_reply {
@@ -178,23 +254,58 @@ struct hello_reply {
   boot_id boot{}; ///< changes with each start of the server; 0: its version knows no links
   bool hotstuff = false;
   bool lacks_quorum = false; ///< only with `hotstuff`
+
+  static constexpr const char* wire_name = "hello";
 };
+
+void fields(auto& f, is<hello_reply> auto& m) {
+  f("version", m.version);
+  f("software", m.software);
+  f("nodeName", m.node_name);
+  f("clusterName", m.cluster_name);
+  f("cluster", m.cluster);
+  f("boot", m.boot);
+  f("hotstuff", m.hotstuff);
+  f("lacksQuorum", m.lacks_quorum);
+}
 
 struct status_reply {
   std::vector<status_row> rows;
+
+  static constexpr const char* wire_name = "status";
 };
+
+void fields(auto& f, is<status_reply> auto& m) {
+  f("status", m.rows, at_most(1024)); // above the number of members of any cluster
+}
 
 struct health_reply {
   bool serving = false;
   std::string_view reason;   ///< why it does not serve
   std::uint64_t unix_ms = 0; ///< the cluster's calendar has reached this time; 0: unknown
   std::uint64_t boot_ms = 0; ///< coro::clock::boot_us() at the server, in milliseconds
+
+  static constexpr const char* wire_name = "health";
 };
+
+void fields(auto& f, is<health_reply> auto& m) {
+  f("serving", m.serving);
+  f("reason", m.reason);
+  f("unixMs", m.unix_ms);
+  f("bootMs", m.boot_ms);
+}
 
 struct profile_reply {
   std::string_view note; ///< describes the profile
   std::string_view bytes;
+
+  static constexpr const char* wire_name = "profile";
 };
+
+void fields(auto& f, is<profile_reply> auto& m) {
+  f("note", m.note);
+  f("bytes", m.bytes);
+}
 /// Maximum size of a profile. A longer one is an error.
 inline constexpr std::size_t profile_bytes_max = std::size_t{3} * 1024 * 1024;
 
@@ -209,7 +320,18 @@ struct snapshot_reply {
   std::string_view bytes;   ///< bytes from the requested offset on; empty at the end, or if none were requested
   std::string_view note;    ///< without a handle: why the last snapshot failed; empty if one is being taken
   std::uint16_t groups = 0; ///< their number, in the answer of a further group; otherwise 0
+
+  static constexpr const char* wire_name = "snapshot";
 };
+
+void fields(auto& f, is<snapshot_reply> auto& m) {
+  f("handle", m.handle);
+  f("index", m.index);
+  f("total", m.total);
+  f("bytes", m.bytes);
+  f("note", m.note);
+  f("groups", m.groups);
+}
 
 struct watch_reply {
   kv::change_place next; ///< the answers so far include everything before it
@@ -222,49 +344,75 @@ inline constexpr std::size_t watchers_named_max = 32;
 struct watchers_reply {
   std::vector<kv::watched_range> ranges; ///< those that contain the key
   bool more = false;                     ///< some ranges are left out
+
+  static constexpr const char* wire_name = "watchers";
 };
+
+void fields(auto& f, is<kv::watched_range> auto& m) {
+  f("key", m.key);
+  f("rangeEnd", m.range_end, size_rule().or_null());
+  f("watches", m.watches);
+  f("clients", m.clients, at_most(watchers_named_max).or_null());
+}
+
+void fields(auto& f, is<watchers_reply> auto& m) {
+  constexpr std::size_t range_bytes_min = 32;
+  const bool is_cut =
+      f("ranges", m.ranges, cut_to(kv::reply_bytes_max / range_bytes_min).within_bytes(kv::reply_bytes_max, 1));
+  f("more", m.more, or_if{is_cut});
+}
+
+void fields(auto& f, is<kv::folder_usage> auto& m) {
+  f("prefix", m.prefix);
+  f("keys", m.keys);
+  f("bytes", m.bytes);
+  f("versions", m.versions);
+  f("historyBytes", m.history_bytes);
+}
 
 struct client_error {
   request_errc code = request_errc::internal;
-  std::string_view text;   ///< for people
+  std::string_view text;   ///< for people; advice_for(detail) continues it
   std::string_view leader; ///< not_leader: the leader's client address, host:port; empty if unknown
   kv::error store;         ///< for the code `store`: the store's error
+  error_detail detail = error_detail::none;
 };
+
+using reply_body =
+    std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
+                 profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply,
+                 links_reply, charter_reply, keyspaces_reply, log_reply, clients_reply>;
 
 struct client_reply {
   std::uint64_t id = 0;
-  std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
-               profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply, links_reply,
-               charter_reply, keyspaces_reply, log_reply, clients_reply>
-      body;
+  reply_body body;
 };
+
+/// A request or reply with a table of fields (fields.hpp).
+template <class T>
+concept tabled_message = requires { T::wire_name; };
+
+namespace detail {
+
+template <class... Bodies>
+std::variant<const Bodies*...> pointer_to_one_of(const std::variant<Bodies...>&);
+
+// The tables are compiled only into these two functions.
+void encode_tabled(byte_buffer& out, std::uint64_t id, request_limits limits,
+                   decltype(pointer_to_one_of(request_body())) body);
+void encode_tabled(byte_buffer& out, std::uint64_t id, decltype(pointer_to_one_of(reply_body())) body);
+
+} // namespace detail
 
 // Each encode_request() appends one frame. Commands and ranges must be valid according to validate(), and nested at
 // most txn_depth_max deep.
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const client_hello& h);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const kv::command& c,
                     const kv::session_call& call = {});
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const range_read& r);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const status_request& s);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const health_request& h);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const site_report& r);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const metrics_request& m);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const profile_request& p);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const members_request& m);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const member_change& c);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const leader_transfer& t);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const join_request& j);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const snapshot_request& s);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watch_request& w);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const password_request& p);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watchers_request& w);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const invitation_request& i);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const member_question& q);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const links_request& l);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const charter_request& c);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const keyspace_request& k);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const log_request& l);
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const clients_request& c);
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const tabled_message auto& body) {
+  detail::encode_tabled(out, id, limits, &body);
+}
 void encode_request(byte_buffer& out, const client_request& r);
 
 /// Decodes the content of a request frame (frame.hpp). The views are valid as long as the frame's bytes. Does not
@@ -277,32 +425,17 @@ void encode_request(byte_buffer& out, const client_request& r);
 
 // Each encode_reply() appends one frame.
 void encode_reply(byte_buffer& out, std::uint64_t id, const client_error& e);
-void encode_reply(byte_buffer& out, std::uint64_t id, const hello_reply& h);
+void encode_reply(byte_buffer& out, std::uint64_t id, const tabled_message auto& body) {
+  detail::encode_tabled(out, id, &body);
+}
 /// The reply has views of the store: call this before the store's next mutation. An error becomes a client_error with
 /// the code `store`.
 void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::reply>& r);
 void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::range_reply>& r);
-void encode_reply(byte_buffer& out, std::uint64_t id, const status_reply& s);
-void encode_reply(byte_buffer& out, std::uint64_t id, const health_reply& h);
-void encode_reply(byte_buffer& out, std::uint64_t id, const metrics_reply& m);
-/// The profile has at most profile_bytes_max.
-void encode_reply(byte_buffer& out, std::uint64_t id, const profile_reply& p);
-void encode_reply(byte_buffer& out, std::uint64_t id, const members_reply& m);
-/// The piece has at most etcd_snapshot_piece_max bytes.
-void encode_reply(byte_buffer& out, std::uint64_t id, const snapshot_reply& s);
 /// The events are views of the store, as above.
 void encode_reply(byte_buffer& out, std::uint64_t id, kv::change_place next, std::span<const kv::event> events,
                   kv::timeline_id timeline = {});
 void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w);
-/// Leaves out ranges beyond kv::reply_bytes_max, and sets `more`.
-void encode_reply(byte_buffer& out, std::uint64_t id, const watchers_reply& w);
-void encode_reply(byte_buffer& out, std::uint64_t id, const invitation_reply& i);
-void encode_reply(byte_buffer& out, std::uint64_t id, const links_reply& l);
-void encode_reply(byte_buffer& out, std::uint64_t id, const charter_reply& c);
-void encode_reply(byte_buffer& out, std::uint64_t id, const log_reply& l);
-void encode_reply(byte_buffer& out, std::uint64_t id, const clients_reply& c);
-/// Leaves out rows beyond keyspace_rows_max, and sets `more`.
-void encode_reply(byte_buffer& out, std::uint64_t id, const keyspaces_reply& k);
 /// Encodes the output of encode_result() (command_codec.hpp), from here or from another node. Returns an error if it is
 /// invalid.
 [[nodiscard]] decoded<void> encode_reply(byte_buffer& out, std::uint64_t id, std::span<const std::byte> encoded_result);

@@ -1,7 +1,7 @@
 #include "daemon/protocol/protocol.hpp"
 
 #include "daemon/kv/codec/schema.hpp"
-#include "daemon/protocol/client_schema.hpp"
+#include "daemon/protocol/field_codec.hpp"
 #include "daemon/protocol/schema/client.capnp.h"
 
 #include <algorithm>
@@ -9,7 +9,10 @@
 
 namespace quorumd::client {
 
-using namespace detail;
+using namespace wire;
+using namespace wire::detail;
+using namespace kv::codec;
+
 using std::chrono::milliseconds;
 
 namespace {
@@ -31,14 +34,6 @@ void append_request(byte_buffer& out, std::uint64_t id, request_limits limits, s
     fill_head(to, id, limits);
     fill_body(to);
   });
-}
-
-client_hello read_hello(schema::ClientHello::Reader from) {
-  return {.version_min = from.getVersionMin(),
-          .version_max = from.getVersionMax(),
-          .software = text(from.getSoftware()),
-          .bulk = from.getBulk(),
-          .token = text(from.getToken())};
 }
 
 void take(kv::logged_command c, client_request& r) {
@@ -67,103 +62,17 @@ range_read read_range(schema::RangeRead::Reader from) {
           .after = request.next_changes ? view(from.getAfter()) : std::string_view()};
 }
 
-log_request read_log_request(schema::LogRequest::Reader from) {
-  const log_position after{number<log_index>(from.getIndex()), number<term>(from.getTerm()), from.getFingerprint()};
-  return {.group = group_id(from.getGroup()),
-          .after = from.getContinues() ? std::optional(after) : std::nullopt,
-          .reader = from.getReader(),
-          .stored = number<log_index>(from.getStored()),
-          .archived_ms = from.getArchivedMs(),
-          .failure = std::string(text(from.getFailure()).substr(0, archiver_failure_max)),
-          .has_begun_to_work = from.getHasBegunToWork()};
-}
-
-member_question read_question(schema::MemberQuestion::Reader from) {
-  const node_id member(from.getMember());
-  if (from.isWatchers()) return {member, watchers_request{view(from.getWatchers())}};
-  if (from.isClients()) return {member, read(from.getClients())};
-  if (from.isLinks()) return {member, links_request{}};
-  require(from.isMetrics(), codec_errc::unknown_kind, "the question is of a kind that this version does not know");
-  return {member, metrics_request{}};
-}
-
-decltype(client_request::body) read_body(schema::Request::Reader from) {
-  switch (from.which()) {
-  case schema::Request::HELLO:
-    return read_hello(from.getHello());
-  case schema::Request::COMMAND:
-    break; // see take()
-  case schema::Request::RANGE:
-    return read_range(from.getRange());
-  case schema::Request::STATUS:
-    return status_request{from.getStatus()};
-  case schema::Request::HEALTH:
-    return health_request{};
-  case schema::Request::METRICS:
-    return metrics_request{};
-  case schema::Request::PROFILE:
-    return profile_request{.kind = enumerator(from.getProfile().getKind(), profile_kind::heap),
-                           .length = std::chrono::seconds(from.getProfile().getSeconds())};
-  case schema::Request::MEMBERS:
-    return members_request{};
-  case schema::Request::MEMBER_CHANGE:
-    return read(from.getMemberChange());
-  case schema::Request::LEADER_TRANSFER:
-    return leader_transfer{read_member_name(from.getLeaderTransfer())};
-  case schema::Request::JOIN:
-    return read(from.getJoin());
-  case schema::Request::SNAPSHOT:
-    return snapshot_request{.handle = from.getSnapshot().getHandle(),
-                            .offset = from.getSnapshot().getOffset(),
-                            .at_least = log_index(from.getSnapshot().getAtLeast()),
-                            .group = group_id(from.getSnapshot().getGroup()),
-                            .stale = from.getSnapshot().getStale(),
-                            .for_archive = from.getSnapshot().getForArchive()};
-  case schema::Request::WATCH:
-    return read(from.getWatch());
-  case schema::Request::PASSWORD:
-    return password_request{.what = enumerator(from.getPassword().getWhat(), password_use::set_password),
-                            .name = text(from.getPassword().getName()),
-                            .password = text(from.getPassword().getPassword())};
-  case schema::Request::INVITATION: {
-    const schema::Invitation::Reader i = from.getInvitation();
-    return invitation_request{std::string(text(i.getName())), std::string(view(i.getId())),
-                              std::string(view(i.getSealed())), std::chrono::seconds(i.getValidS())};
-  }
-  case schema::Request::ASK_MEMBER:
-    return read_question(from.getAskMember());
-  case schema::Request::CHARTER:
-    return charter_request{std::string(view(from.getCharter()))};
-  case schema::Request::KEYSPACE:
-    return read(from.getKeyspace());
-  case schema::Request::SITE_REPORT:
-    return site_report{read(from.getSiteReport())};
-  case schema::Request::LOG:
-    return read_log_request(from.getLog());
-  case schema::Request::CLIENTS:
-    return read(from.getClients());
-  case schema::Request::LINKS:
-    return links_request{};
-  case schema::Request::WATCHERS:
-    return watchers_request{view(from.getWatchers())};
-  }
-  refuse(codec_errc::unknown_kind, "the request is of a kind that this version does not know");
+watch_request read_watch(schema::WatchRequest::Reader from) {
+  return {.key = view(from.getKey()),
+          .range_end = view(from.getRangeEnd()),
+          .start = {number<revision>(from.getStart()), from.getStartSub()},
+          .no_put = from.getNoPut(),
+          .no_delete = from.getNoDelete(),
+          .prev_kv = from.getPrevKv(),
+          .wait = std::chrono::milliseconds(from.getWaitMs())};
 }
 
 } // namespace
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const client_hello& h) {
-  const std::size_t words =
-      struct_words<schema::ClientHello> + text_words(h.software.size()) + text_words(h.token.size());
-  append_request(out, id, limits, words, [&](schema::Request::Builder to) {
-    schema::ClientHello::Builder hello = to.initHello();
-    hello.setVersionMin(h.version_min);
-    hello.setVersionMax(h.version_max);
-    hello.setBulk(h.bulk);
-    copy_text(h.software, [&](unsigned n) { return hello.initSoftware(n); });
-    copy_text(h.token, [&](unsigned n) { return hello.initToken(n); });
-  });
-}
 
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const kv::command& c,
                     const kv::session_call& call) {
@@ -192,150 +101,35 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
   });
 }
 
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const status_request& s) {
-  append_request(out, id, limits, 0, [&](schema::Request::Builder to) { to.setStatus(s.all); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const health_request&) {
-  append_request(out, id, limits, 0, [](schema::Request::Builder to) { to.setHealth(); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const metrics_request&) {
-  append_request(out, id, limits, 0, [](schema::Request::Builder to) { to.setMetrics(); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const profile_request& p) {
-  append_request(out, id, limits, struct_words<schema::ProfileRequest>, [&](schema::Request::Builder to) {
-    schema::ProfileRequest::Builder profile = to.initProfile();
-    profile.setKind(static_cast<std::uint8_t>(p.kind));
-    profile.setSeconds(
-        static_cast<std::uint32_t>(std::clamp<std::chrono::seconds::rep>(p.length.count(), 0, UINT32_MAX)));
-  });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const members_request&) {
-  append_request(out, id, limits, 0, [](schema::Request::Builder to) { to.setMembers(); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const member_change& c) {
-  append_request(out, id, limits, struct_words<schema::MemberChange> + words_behind(c),
-                 [&](schema::Request::Builder to) { fill(to.initMemberChange(), c); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const leader_transfer& t) {
-  append_request(out, id, limits, text_words(t.to.size()), [&](schema::Request::Builder to) {
-    if (t.to.empty()) to.initLeaderTransfer(0);
-    copy_text(t.to, [&](unsigned n) { return to.initLeaderTransfer(n); });
-  });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const join_request& j) {
-  append_request(out, id, limits, struct_words<schema::JoinRequest> + words_behind(j),
-                 [&](schema::Request::Builder to) { fill(to.initJoin(), j); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const snapshot_request& s) {
-  append_request(out, id, limits, struct_words<schema::SnapshotRequest>, [&](schema::Request::Builder to) {
-    schema::SnapshotRequest::Builder snapshot = to.initSnapshot();
-    snapshot.setHandle(s.handle);
-    snapshot.setOffset(s.offset);
-    snapshot.setAtLeast(s.at_least.value());
-    snapshot.setGroup(static_cast<std::uint16_t>(s.group.value()));
-    snapshot.setStale(s.stale);
-    snapshot.setForArchive(s.for_archive);
-  });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const log_request& l) {
-  const std::string_view failure = std::string_view(l.failure).substr(0, archiver_failure_max);
-  const std::size_t words = struct_words<schema::LogRequest> + text_words(failure.size());
-  append_request(out, id, limits, words, [&](schema::Request::Builder to) {
-    schema::LogRequest::Builder log = to.initLog();
-    log.setGroup(static_cast<std::uint16_t>(l.group.value()));
-    log.setReader(l.reader);
-    log.setStored(l.stored.value());
-    log.setArchivedMs(l.archived_ms);
-    copy_text(failure, [&](unsigned n) { return log.initFailure(n); });
-    log.setHasBegunToWork(l.has_begun_to_work);
-    if (!l.after) return;
-    log.setContinues(true);
-    log.setIndex(l.after->index.value());
-    log.setTerm(l.after->term.value());
-    log.setFingerprint(l.after->fingerprint);
-  });
-}
-
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watch_request& w) {
-  append_request(out, id, limits, struct_words<schema::WatchRequest> + words_behind(w),
-                 [&](schema::Request::Builder to) { fill(to.initWatch(), w); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const password_request& p) {
   const std::size_t words =
-      struct_words<schema::PasswordRequest> + text_words(p.name.size()) + text_words(p.password.size());
+      struct_words<schema::WatchRequest> + data_words(w.key.size()) + data_words(w.range_end.size());
   append_request(out, id, limits, words, [&](schema::Request::Builder to) {
-    schema::PasswordRequest::Builder password = to.initPassword();
-    password.setWhat(static_cast<std::uint8_t>(p.what));
-    copy_text(p.name, [&](unsigned n) { return password.initName(n); });
-    copy_text(p.password, [&](unsigned n) { return password.initPassword(n); });
+    schema::WatchRequest::Builder watch = to.initWatch();
+    watch.setKey(data(w.key));
+    if (!w.range_end.empty()) watch.setRangeEnd(data(w.range_end));
+    watch.setStart(w.start.at.value());
+    watch.setStartSub(w.start.sub);
+    watch.setNoPut(w.no_put);
+    watch.setNoDelete(w.no_delete);
+    watch.setPrevKv(w.prev_kv);
+    watch.setWaitMs(count_of(w.wait));
   });
 }
 
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watchers_request& w) {
-  append_request(out, id, limits, data_words(w.key.size()),
-                 [&](schema::Request::Builder to) { to.setWatchers(data(w.key)); });
+namespace detail {
+
+void encode_tabled(byte_buffer& out, std::uint64_t id, request_limits limits,
+                   decltype(pointer_to_one_of(request_body())) body) {
+  const auto encode = [&]<class Body>(const Body* b) {
+    if constexpr (tabled_message<Body>)
+      append_request(out, id, limits, field_sizer::of(*b),
+                     [b](schema::Request::Builder to) { field_writer(to).select(*b); });
+  };
+  std::visit(encode, body);
 }
 
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const invitation_request& i) {
-  const std::size_t words = struct_words<schema::Invitation> + text_words(i.name.size()) + data_words(i.id.size()) +
-                            data_words(i.sealed.size());
-  append_request(out, id, limits, words, [&](schema::Request::Builder to) {
-    schema::Invitation::Builder made = to.initInvitation();
-    copy_text(i.name, [&](unsigned n) { return made.initName(n); });
-    made.setId(data(std::string_view(i.id)));
-    made.setSealed(data(std::string_view(i.sealed)));
-    made.setValidS(static_cast<std::uint32_t>(i.valid.count()));
-  });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const member_question& q) {
-  const auto* w = std::get_if<watchers_request>(&q.what);
-  const auto* c = std::get_if<clients_request>(&q.what);
-  const std::size_t words =
-      struct_words<schema::MemberQuestion> +
-      (c == nullptr ? 0 : struct_words<schema::ClientsRequest>)+(w == nullptr ? 0 : data_words(w->key.size()));
-  append_request(out, id, limits, words, [&](schema::Request::Builder to) {
-    schema::MemberQuestion::Builder question = to.initAskMember();
-    question.setMember(q.member.value());
-    if (w != nullptr) question.setWatchers(data(w->key));
-    if (std::holds_alternative<links_request>(q.what)) question.setLinks();
-    if (c != nullptr) fill(question.initClients(), *c);
-  });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const clients_request& c) {
-  append_request(out, id, limits, struct_words<schema::ClientsRequest>,
-                 [&](schema::Request::Builder to) { fill(to.initClients(), c); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const links_request&) {
-  append_request(out, id, limits, 0, [](schema::Request::Builder to) { to.setLinks(); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const charter_request& c) {
-  append_request(out, id, limits, data_words(c.approves.size()),
-                 [&](schema::Request::Builder to) { to.setCharter(data(std::string_view(c.approves))); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const keyspace_request& k) {
-  append_request(out, id, limits, struct_words<schema::KeyspaceRequest> + words_behind(k),
-                 [&](schema::Request::Builder to) { fill(to.initKeyspace(), k); });
-}
-
-void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const site_report& r) {
-  append_request(out, id, limits, struct_words<schema::SiteRow> + words_behind(r.site),
-                 [&](schema::Request::Builder to) { fill(to.initSiteReport(), r.site); });
-}
+} // namespace detail
 
 void encode_request(byte_buffer& out, const client_request& r) {
   if (const auto* c = std::get_if<kv::command>(&r.body))
@@ -351,8 +145,12 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
     r.limits = {milliseconds(from.getRemainingMs()), milliseconds(from.getLeaderWaitMs())};
     if (from.isCommand())
       take(read(from.getCommand()), r);
+    else if (from.isRange())
+      r.body = read_range(from.getRange());
+    else if (from.isWatch())
+      r.body = read_watch(from.getWatch());
     else
-      r.body = read_body(from);
+      field_reader(from).one_of(r.body);
     return r;
   });
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/protocol/fields.hpp"
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -31,6 +32,11 @@ struct alarm_count {
 
   friend bool operator==(const alarm_count&, const alarm_count&) = default;
 };
+
+void fields(auto& f, is<alarm_count> auto& m) {
+  f("timeoutUs", m.timeout);
+  f("alarms", m.alarms);
+}
 inline constexpr std::size_t alarm_counts_max = 32;
 
 /// A follower's measurements of the line from its leader, for the last day.
@@ -58,6 +64,28 @@ struct timing_report {
 
   friend bool operator==(const timing_report&, const timing_report&) = default;
 };
+
+struct in_milliseconds {
+  static std::chrono::milliseconds to_wire(std::chrono::microseconds time) {
+    return std::chrono::duration_cast<std::chrono::milliseconds>(time);
+  }
+  static std::chrono::microseconds from_wire(std::chrono::milliseconds time) { return time; }
+};
+
+void fields(auto& f, is<timing_report> auto& m) {
+  f("mode", m.mode, up_to{timing_mode::measured});
+  f("reason", m.reason, up_to{patience_reason::followers});
+  f("patienceUs", m.patience);
+  f("heartbeatUs", m.heartbeat);
+  f("configuredUs", m.configured);
+  f("advisedUs", m.advised);
+  f("falseElections", m.false_elections);
+  f("observedMs", m.line.observed, in_milliseconds());
+  f("largestUs", m.line.largest);
+  f("percentileUs", m.line.percentile);
+  f("advisedAlarms", m.line.advised_alarms);
+  f("alarms", m.line.alarms, at_most(alarm_counts_max));
+}
 
 /// As in the configuration file.
 [[nodiscard]] const char* name_of(timing_mode mode);

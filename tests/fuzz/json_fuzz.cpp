@@ -1,7 +1,7 @@
 // etcd's API in JSON: messages do not depend on how the bytes are split, and any answer can be written as JSON.
 #include "consensus/types/invariant.hpp"
-#include "daemon/api/etcd/calls/json_call.hpp"
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
+#include "daemon/api/etcd/encoding/json_codec.hpp"
 #include "tests/fuzz/input.hpp"
 
 #include <array>
@@ -34,7 +34,7 @@ struct outcome {
 };
 
 outcome take(method what, std::string_view text, std::size_t piece) {
-  json_call call(what);
+  json_codec call(what);
   outcome o;
   for (std::size_t at = 0; o.good && at < text.size(); at += piece)
     o.good = call.take(std::as_bytes(std::span(text.substr(at, piece))), o.messages);
@@ -60,7 +60,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                       "messages are whole");
     rest.remove_prefix(prefix_bytes + message_length(rest));
   }
-  const json_call call(what);
+  const json_codec call(what);
   const std::string message = std::string(prefix_bytes, '\0') + std::string(text);
   QUORUMD_INVARIANT(!call.answer(std::as_bytes(std::span(message))).empty(), "there is always an answer");
   return 0;

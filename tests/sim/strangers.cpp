@@ -77,7 +77,7 @@ std::vector<client::client_body> native_questions() {
           client::range_read{.request = all, .serializable = false, .max_age = 1h},
           client::watch_request{.key = key, .range_end = {}, .start = {revision(1)}, .wait = 100ms},
           client::watch_request{.key = key, .range_end = {}, .start = {}},
-          client::watchers_request{key},
+          client::watchers_request{std::string(key)},
           client::clients_request{client::clients_action::busiest},
           client::range_read{.request = {.key = key, .range_end = all.range_end, .kind = kv::range_kind::usage}},
           client::snapshot_request{},

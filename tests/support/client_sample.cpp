@@ -37,7 +37,9 @@ hotstuff_report sampler::own_view() {
   hotstuff_report r{random_(), random_(), random_(), random_(), text(64), random_(), random_(), {}, text(60)};
   for (std::size_t n = below(17); n > 0; --n)
     r.seats.push_back({node_id(random_()), text(20), static_cast<std::uint32_t>(random_()), coin(), coin(), random_(),
-                       text(64), n, n * 2, client::voter_state_of(static_cast<std::uint8_t>(n)), node_id(n)});
+                       text(64), n, n * 2,
+                       std::min(client::voter_state{static_cast<std::uint8_t>(n)}, client::voter_state::not_voting),
+                       node_id(n)});
   r.stalled_ms = r.height / 2;
   return r;
 }
@@ -107,7 +109,7 @@ client_request sampler::request() {
     r.body = join_request{.name = text(20), .address = text(20)};
     break;
   case 10:
-    r.body = snapshot_request{.handle = random_(), .offset = random_(), .at_least = log_index(random_())};
+    r.body = snapshot_request{.handle = random_(), .offset = random_(), .at_least = log_index(random_() >> 2)};
     break;
   case 11:
     r.body = watch_request{.key = kept_.emplace_back(text(20)),
@@ -237,7 +239,7 @@ client_reply sampler::reply() {
     break;
   case 8:
     r.body = snapshot_reply{.handle = random_(),
-                            .index = log_index(random_()),
+                            .index = log_index(random_() >> 2),
                             .total = random_(),
                             .bytes = kept_.emplace_back(text(300)),
                             .note = kept_.emplace_back(text(20))};

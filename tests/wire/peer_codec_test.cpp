@@ -272,7 +272,7 @@ TEST_CASE("a message names blocks up to its limit") {
   std::size_t pointer = frame_header_bytes;
   while (load_le<std::uint32_t>(more.data() + pointer + 4) != list_of_words) pointer += 8;
   grow(pointer + 4, 1 << 3);
-  store_le(more.data() + frame_header_bytes + detail::frame_checksum_at, std::uint32_t{0}); // no checksum
+  store_le(more.data() + frame_header_bytes + wire::detail::frame_checksum_at, std::uint32_t{0}); // no checksum
   r.take(more);
   REQUIRE(r.errors.size() == 1);
   CHECK(r.errors.front().code() == codec_errc::count);

@@ -171,6 +171,27 @@ boost::system::error_code take_openssl_error() {
   return {reasons + (ERR_GET_LIB(first) == ERR_LIB_SSL ? ERR_GET_REASON(first) : 0), category()};
 }
 
+certificate_fault certificate_fault_of(const boost::system::error_code& e) {
+  if (e.category() != category()) return certificate_fault::none;
+  if (e.value() < 0) return certificate_fault::other;
+  if (e.value() >= verifications && e.value() < reasons)
+    return is_untrusted(e.value() - verifications) ? certificate_fault::untrusted_ca : certificate_fault::other;
+  switch (e.value() - reasons) {
+  case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
+    return certificate_fault::own_missing;
+  case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+  case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
+  case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+  case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+  case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
+  case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
+  case SSL_R_TLSV1_ALERT_ACCESS_DENIED:
+    return certificate_fault::other;
+  default:
+    return certificate_fault::none;
+  }
+}
+
 bool is_no_record(const boost::system::error_code& e) {
   if (e.category() != category()) return false;
   const int reason = e.value() - reasons;

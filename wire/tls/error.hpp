@@ -2,6 +2,7 @@
 
 #include <boost/system/error_code.hpp>
 
+#include <cstdint>
 #include <string>
 
 namespace quorumd::tls {
@@ -32,6 +33,13 @@ inline constexpr int verdict_only_for_clients = 1002;
 [[nodiscard]] boost::system::error_code take_openssl_error();
 /// Whether a trusted certificate has none of the allowed names.
 [[nodiscard]] bool is_unlisted(const boost::system::error_code& e);
+enum class certificate_fault : std::uint8_t {
+  none,
+  untrusted_ca, ///< the other end's chain leads to no CA that this end trusts
+  own_missing,  ///< the other end wants a certificate, and this end has none
+  other,        ///< one end has refused a certificate of the other
+};
+[[nodiscard]] certificate_fault certificate_fault_of(const boost::system::error_code& e);
 /// Whether what came was no record of TLS.
 [[nodiscard]] bool is_no_record(const boost::system::error_code& e);
 

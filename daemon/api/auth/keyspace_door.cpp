@@ -73,7 +73,8 @@ keyspace_door::decision keyspace_door::decide(const arrival& a, bool knows_claim
 
   if (s.name == client::default_keyspace) {
     if (directory_ != nullptr && !a.is_admin)
-      e.pass = std::make_shared<keyspace_pass>(rules(), routes, shares_, std::move(who), nullptr, nullptr);
+      e.pass = std::make_shared<keyspace_pass>(rules(), routes, budget_, std::move(who), nullptr,
+                                               member_budget::tenant_slot());
     return e;
   }
   const auto found = directory_ != nullptr ? directory_->find(s.name) : std::nullopt;
@@ -82,13 +83,13 @@ keyspace_door::decision keyspace_door::decide(const arrival& a, bool knows_claim
     return refusal{wire::request_errc::overloaded, doubt};
   // The keyspace has no users now. If it gets some, the connection ends, but a request may be faster.
   if (may_be_listed && !who.listed_by && !who.is_unclaimed) e.is_foreign = true;
-  tenant_shares::share* const share = a.is_admin ? nullptr : shares_.enter(found->host->keyspace_id(), found->settings);
-  if (!a.is_admin && share == nullptr)
+  auto slot = a.is_admin ? member_budget::tenant_slot() : budget_.connect(found->host->keyspace_id(), found->settings);
+  if (!slot)
     return refusal{
         wire::request_errc::overloaded,
         "the keyspace '" + s.name +
             "' has as many connections to this member as its settings allow, or as other keyspaces leave to it"};
-  e.pass = std::make_shared<keyspace_pass>(rules(), routes, shares_, std::move(who), found->host, share);
+  e.pass = std::make_shared<keyspace_pass>(rules(), routes, budget_, std::move(who), found->host, *std::move(slot));
   return e;
 }
 

@@ -4,7 +4,7 @@
 #include "coro/task.hpp"
 #include "daemon/api/auth/keyspace_pass.hpp"
 #include "daemon/api/auth/keyspace_route.hpp"
-#include "daemon/api/budget/tenant_shares.hpp"
+#include "daemon/api/budget/budget.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
 
@@ -34,10 +34,10 @@ class keyspace_door {
     std::string depends_on{}; ///< the keyspace whose current state may admit the client after all
   };
 
-  keyspace_door(node::keyspace_host& by_default, const node::route_table& routes, tenant_shares& shares)
+  keyspace_door(node::keyspace_host& by_default, const node::route_table& routes, member_budget& budget)
       : default_(by_default)
       , routes_(routes)
-      , shares_(shares) {}
+      , budget_(budget) {}
   /// Call it before the first connection. Without a directory, only `default` exists.
   void set_directory(const node::keyspace_directory& d) { directory_ = &d; }
 
@@ -63,7 +63,7 @@ class keyspace_door {
 
   node::keyspace_host& default_;
   const node::route_table& routes_;
-  tenant_shares& shares_;
+  member_budget& budget_;
   const node::keyspace_directory* directory_ = nullptr;
 };
 

@@ -24,10 +24,6 @@ const char* keyspace_pass::doubt_about_claim(const node::keyspace_directory& d, 
          "the client's certificate; ask another member";
 }
 
-keyspace_pass::~keyspace_pass() {
-  if (share_ != nullptr) shares_.leave(tenant_->keyspace_id());
-}
-
 bool keyspace_pass::is_provisional() const {
   if (tenant_ || rules_.by_default.self().by_charter) return false;
   const node::auth_view& auth = rules_.by_default.auth();
@@ -78,7 +74,7 @@ const char* keyspace_pass::judge() {
     if (now->host != tenant_) return "this member has loaded the keyspace again; connect again";
     if (!admits(*now, holder_)) return "the keyspace no longer admits this client";
     by_users_ = !admits_without_user(now->settings, holder_);
-    if (share_ != nullptr) shares_.resize(*share_, now->settings);
+    if (slot_.budget) slot_.budget->set_limits(member_.limits_of(now->settings));
   } else {
     closure_ = rules_.closure_for(holder_);
   }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/api/auth/route_rules.hpp"
-#include "daemon/api/budget/tenant_shares.hpp"
+#include "daemon/api/budget/budget.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
 
@@ -12,8 +12,8 @@
 
 namespace quorumd::api {
 
-/// The right of one connection to use its keyspace. It keeps the keyspace in memory, and holds a place in the
-/// keyspace's share. A change of the catalog or of the routes may end the right, and it never returns. Belongs to the
+/// The right of one connection to use its keyspace. It keeps the keyspace in memory, and holds a slot in the
+/// keyspace's budget. A change of the catalog or of the routes may end the right, and it never returns. Belongs to the
 /// connection's loop.
 class keyspace_pass {
  public:
@@ -31,17 +31,16 @@ class keyspace_pass {
   [[nodiscard]] static const char* doubt_about_claim(const node::keyspace_directory& d,
                                                      const node::keyspace_host& tenant, const holder& who);
 
-  /// A null `tenant` means `default`. The pass leaves the `share` at its end.
+  /// A null `tenant` means `default`.
   keyspace_pass(const route_rules& rules, std::shared_ptr<const node::cluster_routes> selected_by,
-                tenant_shares& shares, holder who, std::shared_ptr<node::keyspace_host> tenant,
-                tenant_shares::share* share)
+                const member_budget& member, holder who, std::shared_ptr<node::keyspace_host> tenant,
+                member_budget::tenant_slot slot)
       : rules_(rules)
       , selected_by_(std::move(selected_by))
-      , shares_(shares)
+      , member_(member)
       , holder_(std::move(who))
       , tenant_(std::move(tenant))
-      , share_(share) {}
-  ~keyspace_pass();
+      , slot_(std::move(slot)) {}
   keyspace_pass(const keyspace_pass&) = delete;
   keyspace_pass& operator=(const keyspace_pass&) = delete;
 
@@ -65,7 +64,7 @@ class keyspace_pass {
 
   [[nodiscard]] node::keyspace_host* tenant() const { return tenant_.get(); }
   /// Null: only the node's limits apply.
-  [[nodiscard]] tenant_shares::share* share() const { return share_; }
+  [[nodiscard]] shared_budget* budget() const { return slot_.budget.get(); }
 
  private:
   [[nodiscard]] std::uint64_t changes() const {
@@ -79,10 +78,10 @@ class keyspace_pass {
 
   const route_rules rules_;
   const std::shared_ptr<const node::cluster_routes> selected_by_;
-  tenant_shares& shares_;
+  const member_budget& member_;
   const holder holder_;
   const std::shared_ptr<node::keyspace_host> tenant_;
-  tenant_shares::share* const share_;
+  const member_budget::tenant_slot slot_;
   std::uint64_t seen_ = 0;        ///< changes() at the last judgement
   bool by_users_ = false;         ///< only the keyspace's authentication admits the client
   const char* closure_ = nullptr; ///< see route_rules::closure_for()

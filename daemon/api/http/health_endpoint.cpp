@@ -54,8 +54,7 @@ void health_endpoint::begin(std::int32_t id, check kind, bool serializable) {
   const client::range_read any{.request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true},
                                .serializable = serializable};
   const auto patience = std::min(health_patience, service_.options().timeout_default);
-  service_.range(http_routes::number_of(id), static_cast<std::uint32_t>(kind), service_.limits(patience), {}, any,
-                 true);
+  service_.range(plain_number(id), static_cast<std::uint32_t>(kind), service_.limits(patience), {}, any, true);
 }
 
 std::string health_endpoint::encode(const node::reply_to& to, std::string_view error) const {

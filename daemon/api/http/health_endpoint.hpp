@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/http/http_routes.hpp"
+#include "daemon/api/http/http_request.hpp"
 #include "daemon/api/session/service.hpp"
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace quorumd::api {
 /// Serves /health, /livez and /readyz as etcd does. Each check is a read that the group answers.
 class health_endpoint {
  public:
-  health_endpoint(service& s, http_routes::responder& client)
+  health_endpoint(service& s, http_responder& client)
       : service_(s)
       , session_(s.outbox().session())
       , client_(client) {}
@@ -37,7 +37,7 @@ class health_endpoint {
 
   service& service_;
   const session_context& session_; ///< for the group's loop
-  http_routes::responder& client_;
+  http_responder& client_;
 };
 
 } // namespace quorumd::api

@@ -24,7 +24,7 @@ bool http_router::is_misdirected(const routed_request& r) const {
   return options_.hosts && options_.hosts->names_another(r.host);
 }
 
-http_routes::verdict http_router::judge(const routed_request& r) const {
+http_router::verdict http_router::judge(const routed_request& r) const {
   if (!rules().is_called(r.host) || is_misdirected(r)) return {};
   return {.may_call = !options_.only_watched && rules().may_call(r.origin, r.host) && paths_.has_call(r.path),
           .shares_body = rules().reads(r.origin)};

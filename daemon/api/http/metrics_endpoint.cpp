@@ -11,14 +11,13 @@ namespace quorumd::api {
 void metrics_endpoint::serve(std::int32_t id, form f) {
   if (reporter_ == nullptr || service_.options().only_health)
     return client_.respond(id, {503, "text/plain", "this node cannot serve metrics on this connection\n"});
-  if (!service_.admission().take_place(http_routes::number_of(id))) return;
-  const bool begun = reporter_->report(service_.loop(), service_.options().admin || service_.options().only_watched,
-                                       [this, id, f](const client::metrics_reply& m) {
-                                         service_.admission().leave_place();
-                                         respond(id, f, m);
-                                       });
-  if (begun) return;
-  service_.admission().leave_place();
+  const auto ticket = service_.admission().admit_local(plain_number(id));
+  if (!ticket) return;
+  const auto done = [this, id, f, ticket](const client::metrics_reply& m) {
+    ticket->release();
+    respond(id, f, m);
+  };
+  if (reporter_->report(service_.loop(), service_.options().admin || service_.options().only_watched, done)) return;
   client_.respond(id, {503, "text/plain", "too many requests for metrics are in flight; try again\n"});
 }
 

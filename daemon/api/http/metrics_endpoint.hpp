@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/http/http_routes.hpp"
+#include "daemon/api/http/http_request.hpp"
 #include "daemon/api/session/diagnostics.hpp"
 #include "daemon/api/session/service.hpp"
 
@@ -12,7 +12,7 @@ namespace quorumd::api {
 class metrics_endpoint {
  public:
   /// `source` is null if there are no metrics.
-  metrics_endpoint(service& s, http_routes::responder& client, const etcd_paths& paths, reporter* source)
+  metrics_endpoint(service& s, http_responder& client, const etcd_paths& paths, reporter* source)
       : service_(s)
       , client_(client)
       , paths_(paths)
@@ -25,7 +25,7 @@ class metrics_endpoint {
   void respond(std::int32_t id, form f, const client::metrics_reply& m);
 
   service& service_;
-  http_routes::responder& client_;
+  http_responder& client_;
   const etcd_paths& paths_;
   reporter* const reporter_;
 };

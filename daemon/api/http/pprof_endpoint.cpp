@@ -140,7 +140,7 @@ http1::header pprof_file_header(client::profile_kind what) {
                                                                    : R"(attachment; filename="quorumd.heap.prof")"};
 }
 
-void respond_with_page(http_routes::responder& to, std::int32_t id, const pprof_page& page) {
+void respond_with_page(http_responder& to, std::int32_t id, const pprof_page& page) {
   // With this header, `go tool pprof` shows the text of an error.
   to.respond(
       id, {page.status, page.type, page.body, page.status == 200 ? http1::header{} : http1::header{"X-Go-Pprof", "1"}});
@@ -168,9 +168,10 @@ void pprof_endpoint::serve(const request& r) {
 
 /// A witness learns from the others whether authentication is off. A member that is not ready catches up first.
 void pprof_endpoint::serve_if_auth_is_off(const request& r) {
-  if (!service_.admission().take_place(http_routes::number_of(r.id))) return;
-  const auto resume = [this, r](bool open) {
-    service_.admission().leave_place();
+  const auto ticket = service_.admission().admit_local(plain_number(r.id));
+  if (!ticket) return;
+  const auto resume = [this, r, ticket](bool open) {
+    ticket->release();
     if (open && client_.is_awaited(r.id)) return serve_permitted(r);
     respond_with_page(client_, r.id, pprof_needs_root());
   };
@@ -198,17 +199,16 @@ void pprof_endpoint::serve_permitted(const request& r) {
 }
 
 void pprof_endpoint::begin_profile(std::int32_t id, const client::profile_request& profile) {
-  if (!service_.admission().take_place(http_routes::number_of(id))) return;
-  const auto done = [this, id, kind = profile.kind](const profiler::outcome& o) {
+  const auto ticket = service_.admission().admit_local(plain_number(id));
+  if (!ticket) return;
+  const auto done = [this, id, ticket, kind = profile.kind](const profiler::outcome& o) {
     if (profiling_ == id) profiling_.reset();
-    service_.admission().leave_place();
+    ticket->release();
     if (!o.error.empty()) return respond_with_page(client_, id, {.status = 500, .body = o.error + "\n"});
     client_.respond(id, {200, "application/octet-stream", o.bytes, pprof_file_header(kind)});
   };
-  if (const auto refused = profiler_->begin(this, profile, service_.loop(), done)) {
-    service_.admission().leave_place();
+  if (const auto refused = profiler_->begin(this, profile, service_.loop(), done))
     return respond_with_page(client_, id, {.status = 503, .body = *refused + "\n"});
-  }
   profiling_ = id;
   client_.will_last(id);
 }

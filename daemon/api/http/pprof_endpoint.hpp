@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/http/http_routes.hpp"
+#include "daemon/api/http/http_request.hpp"
 #include "daemon/api/session/diagnostics.hpp"
 #include "daemon/api/session/service.hpp"
 
@@ -20,7 +20,7 @@ class pprof_endpoint {
   };
 
   /// `source` is null if this client may take no profile.
-  pprof_endpoint(service& s, http_routes::responder& client, profiler* source)
+  pprof_endpoint(service& s, http_responder& client, profiler* source)
       : service_(s)
       , client_(client)
       , profiler_(source) {}
@@ -37,7 +37,7 @@ class pprof_endpoint {
   void begin_profile(std::int32_t id, const client::profile_request& profile);
 
   service& service_;
-  http_routes::responder& client_;
+  http_responder& client_;
   profiler* const profiler_;
   std::optional<std::int32_t> profiling_; ///< the request whose profile is being taken
 };

@@ -13,21 +13,11 @@ namespace quorumd::api {
 /// loop.
 class diagnostic_requests {
  public:
-  /// The session's writer. These replies come between two reads, so nothing else wakes it.
-  class writer {
-   public:
-    [[nodiscard]] virtual bool can_write() const = 0;
-    virtual void write_soon() = 0;
-
-   protected:
-    ~writer() = default;
-  };
-
   /// Without `reports` or `profiles`, it refuses their requests.
-  diagnostic_requests(service& s, direct_replies& replies, writer& w, reporter* reports, profiler* profiles)
+  diagnostic_requests(service& s, direct_replies& replies, reporter* reports, profiler* profiles)
       : service_(s)
       , replies_(replies)
-      , writer_(w)
+
       , reports_(reports)
       , profiles_(profiles) {}
 
@@ -39,7 +29,7 @@ class diagnostic_requests {
  private:
   service& service_;
   direct_replies& replies_;
-  writer& writer_;
+
   reporter* const reports_;
   profiler* const profiles_;
 };

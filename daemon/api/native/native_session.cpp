@@ -52,9 +52,9 @@ client::health_reply with_time(client::health_reply r, node::keyspace_host& host
 native_session::native_session(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
                                observer& watcher, const helpers& h, std::span<const std::byte> begun)
     : connection(p, std::move(s), o, watcher)
-    , replies_(the_service(), out())
-    , admin_(the_service(), replies_, h.invited, h.survey)
-    , diagnostics_(the_service(), replies_, *this, h.reports, h.profiles)
+
+    , admin_(the_service(), *this, h.invited, h.survey)
+    , diagnostics_(the_service(), *this, h.reports, h.profiles)
     , watches_(the_service())
     , reader_(request_frame_max(the_service().options()), read_bytes)
     , listens_since_(since())
@@ -67,10 +67,6 @@ native_session::native_session(const session_resources& p, std::unique_ptr<coro:
   the_service().read_at(since());
 }
 
-native_session::~native_session() {
-  the_service().memory().requests.give(frame_bytes_);
-}
-
 coro::task<void> native_session::turn_away(std::unique_ptr<coro::stream> s, wire::request_errc code, std::string text) {
   wire::byte_buffer out;
   client::encode_reply(out, 0, client::client_error{.code = code, .text = text, .leader = {}, .store = {}});
@@ -79,7 +75,7 @@ coro::task<void> native_session::turn_away(std::unique_ptr<coro::stream> s, wire
 }
 
 coro::task<bool> native_session::read_once() {
-  if (!the_service().budget().may_ask()) {
+  if (!the_service().admission().has_memory()) {
     turn_.leave();
     co_await resumed();
     co_return true;
@@ -87,10 +83,10 @@ coro::task<bool> native_session::read_once() {
   if (more_frames_) {
     const bool all_good = take_frames();
     the_service().submit();
-    if (!out().empty()) wake_writer();
+
     co_return all_good;
   }
-  if (!make_room_for_frame()) {
+  if (!reserve_large_frame()) {
     co_await wait_for_memory();
     co_return true;
   }
@@ -107,22 +103,21 @@ coro::task<bool> native_session::read_once() {
 
 /// A frame that is larger than one read needs memory of its own, from the pool of all clients. Until there is enough,
 /// the frame waits in the socket.
-bool native_session::make_room_for_frame() {
+bool native_session::reserve_large_frame() {
   const std::size_t wanted = reader_.wanted();
-  if (wanted <= read_bytes || frame_bytes_ != 0) return true;
-  const std::size_t ahead = turn_.bytes_ahead(the_service().memory().requests.left());
-  if (!the_service().budget().has_room_for(ahead + wanted, 0)) return false;
-  frame_bytes_ = wanted;
-  the_service().memory().requests.take(wanted);
+  if (wanted <= read_bytes || large_frame_) return true;
+  const std::size_t ahead = turn_.bytes_ahead(the_service().shared().request_bytes.available());
+  if (!the_service().admission().may_buffer(ahead + wanted, 0)) return false;
+  large_frame_.resize(wanted);
   turn_.leave();
   return true;
 }
 
 /// Other loops free memory without a signal. So a request looks again, and does so sooner near the front of the queue.
 coro::task<void> native_session::wait_for_memory() {
-  const shared_pool& pool = the_service().memory().requests;
+  const pool& shared = the_service().shared().request_bytes;
   // Neither a guest nor a request that cannot fit may hold others up.
-  if (the_service().rights().guest().is_guest() || reader_.wanted() > pool.held() + pool.left()) {
+  if (the_service().rights().guest().is_guest() || reader_.wanted() > shared.used() + shared.available()) {
     turn_.leave();
     co_await resumed();
     co_return;
@@ -136,7 +131,7 @@ coro::task<void> native_session::wait_for_memory() {
 bool native_session::take_frames() {
   more_frames_ = false;
   for (;;) {
-    if (!the_service().budget().may_ask()) {
+    if (!the_service().admission().has_memory()) {
       more_frames_ = true;
       return true;
     }
@@ -153,7 +148,7 @@ bool native_session::take_frames() {
     }
     if (!*frame) return true;
     heard();
-    if (frame_bytes_ != 0) the_service().memory().requests.give(std::exchange(frame_bytes_, 0));
+    large_frame_.release();
     take(**frame);
     if (refused_) return false;
   }
@@ -168,16 +163,16 @@ bool native_session::refuse_too_large(const std::string& why) {
 }
 
 void native_session::take(std::span<const std::byte> frame) {
-  const auto request = client::decode_request(frame);
+  auto request = client::decode_request(frame);
   if (request) {
-    if (has_place(*request)) dispatch(*request);
+    if (admits(*request)) dispatch(*request);
     return;
   }
   const auto id = client::request_id(frame);
   refuse(id.value_or(0), wire::request_errc::invalid, request.error().what());
 }
 
-void native_session::dispatch(const client::client_request& r) {
+void native_session::dispatch(client::client_request& r) {
   service& s = the_service();
   const service::time_limits until = s.limits(r.limits.remaining, r.limits.leader_wait);
   if (!token_.empty()) by_ = s.rights().caller_with(token_); // a JWT may have expired meanwhile
@@ -194,28 +189,29 @@ void native_session::dispatch(const client::client_request& r) {
       [&](const client::metrics_request&) { diagnostics_.take_metrics(r.id); },
       [&](const client::profile_request& p) { diagnostics_.take_profile(r.id, p); },
       [&](const client::client_hello& h) { greet(r.id, h); },
-      [&](const auto& other) { admin_.take({.id = r.id, .by = by_, .deadline = until.deadline}, other); }};
+      [&](const client::admin_request auto&) {
+        admin_.take({.id = r.id, .by = by_, .deadline = until.deadline}, std::move(r.body));
+      }};
   std::visit(route, r.body);
 }
 
 void native_session::greet(std::uint64_t id, const client::client_hello& h) {
   if (h.version_min > client::client_version_max || h.version_max < client::client_version_min)
-    return replies_.refuse(id, wire::request_errc::invalid,
-                           "this node does not support the client's protocol versions");
+    return refuse(id, wire::request_errc::invalid, "this node does not support the client's protocol versions");
   service& s = the_service();
   s.yields(h.bulk);
   s.profile().set_agent(h.software);
   if (!h.token.empty()) token_ = h.token.substr(0, 2 * jwt_keys::token_bytes_max); // still too long to be valid
   if (!token_.empty()) s.rights().meet(s.rights().caller_with(token_));
   const wire::local_identity& self = s.node().self();
-  replies_.send(id, client::hello_reply{.version = std::min(h.version_max, client::client_version_max),
-                                        .software = self.software,
-                                        .node_name = self.name,
-                                        .cluster_name = self.cluster_name,
-                                        .cluster = self.cluster,
-                                        .boot = self.boot,
-                                        .hotstuff = self.by_charter,
-                                        .lacks_quorum = self.by_charter && !s.node().leader().known()});
+  send(id, client::hello_reply{.version = std::min(h.version_max, client::client_version_max),
+                               .software = self.software,
+                               .node_name = self.name,
+                               .cluster_name = self.cluster_name,
+                               .cluster = self.cluster,
+                               .boot = self.boot,
+                               .hotstuff = self.by_charter,
+                               .lacks_quorum = self.by_charter && !s.node().leader().known()});
 }
 
 void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) {
@@ -237,12 +233,12 @@ void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, no
     client::encode_reply(out, to.id, client::client_error{.code = why, .text = text, .leader = leader, .store = {}});
 }
 
-bool native_session::has_place(const client::client_request& r) {
-  const bool costs_a_place =
+bool native_session::admits(const client::client_request& r) {
+  const bool needs_slot =
       std::holds_alternative<kv::command>(r.body) || std::holds_alternative<client::range_read>(r.body) ||
       std::holds_alternative<client::watch_request>(r.body) ||
       std::holds_alternative<client::snapshot_request>(r.body) || std::holds_alternative<client::log_request>(r.body);
-  if (!the_service().options().only_health || !costs_a_place) return true;
+  if (!the_service().options().only_health || !needs_slot) return true;
   watcher().too_many(remote());
   refuse(r.id, wire::request_errc::overloaded, too_many_clients);
   refused_ = true;
@@ -263,17 +259,17 @@ void native_session::encode_farewell(wire::byte_buffer& last) {
 }
 
 /// How long the client may pause within a large request.
-coro::duration native_session::frame_patience() {
-  const bool wanted = the_service().memory().requests.left() < request_frame_max(the_service().options());
+coro::duration native_session::frame_timeout() {
+  const bool wanted = the_service().shared().request_bytes.available() < request_frame_max(the_service().options());
   return wanted ? coro::duration(stall_when_full) : coro::duration(the_service().options().handshake_timeout);
 }
 
-std::string native_session::complaint(coro::time_point now) {
-  if (frame_bytes_ == 0 || !the_service().budget().may_ask())
+std::string native_session::close_reason(coro::time_point now) {
+  if (!large_frame_ || !the_service().admission().has_memory())
     listens_since_ = now; // the session waits for the node, not for the client
-  if (frame_bytes_ != 0 && now - std::max(the_service().read_at(), listens_since_) >= frame_patience())
+  if (large_frame_ && now - std::max(the_service().read_at(), listens_since_) >= frame_timeout())
     return "it did not complete a large request in time";
-  return connection::complaint(now);
+  return connection::close_reason(now);
 }
 
 void native_session::bad(const std::string& why) {

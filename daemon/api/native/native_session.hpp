@@ -20,10 +20,7 @@ namespace quorumd::api {
 
 /// A connection of quorumd's own protocol (daemon/protocol/protocol.hpp). It cuts the bytes into requests, bounds their
 /// memory, and passes each to the class that carries it out.
-class native_session final : public connection,
-                             private reply_encoder,
-                             private protocol_events,
-                             private diagnostic_requests::writer {
+class native_session final : public connection, private reply_encoder, private protocol_events, private direct_replies {
  public:
   struct helpers {
     reporter* reports = nullptr;  ///< null: the node serves no metrics
@@ -34,7 +31,6 @@ class native_session final : public connection,
   /// `begun` has the bytes that were read before.
   native_session(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
                  observer& watcher, const helpers& h, std::span<const std::byte> begun);
-  ~native_session() override;
 
   /// Answers with one error and closes the connection, which was refused.
   [[nodiscard]] static coro::task<void> turn_away(std::unique_ptr<coro::stream> s, wire::request_errc code,
@@ -48,35 +44,32 @@ class native_session final : public connection,
               std::string_view leader) override;
 
   // protocol_events
-  void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override {
-    replies_.refuse(id, why, text);
-  }
-  void refuse(std::uint64_t id, const kv::error& why) override { replies_.send(id, kv::result<kv::reply>(why)); }
-  void reply_room_came() override { watches_.resume(); }
+  void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override { send_error(id, why, text); }
+  void refuse(std::uint64_t id, const kv::error& why) override { send(id, kv::result<kv::reply>(why)); }
+  void reply_capacity_freed() override { watches_.resume(); }
 
-  // diagnostic_requests::writer
-  [[nodiscard]] bool can_write() const override { return !broken(); }
-  void write_soon() override { wake_writer(); }
+  // direct_replies
+  [[nodiscard]] wire::byte_buffer& output() override { return out(); }
+  void flush() override { output_changed(); }
 
   // connection
   [[nodiscard]] coro::task<bool> read_once() override;
-  answered take_replies() override { return the_service().take(out()); }
+  reply_batch take_replies() override { return the_service().take(out()); }
   void reading_ended() override;
   void encode_farewell(wire::byte_buffer& last) override;
-  [[nodiscard]] std::string complaint(coro::time_point now) override;
+  [[nodiscard]] std::string close_reason(coro::time_point now) override;
 
-  [[nodiscard]] coro::duration frame_patience();
-  [[nodiscard]] bool make_room_for_frame();
+  [[nodiscard]] coro::duration frame_timeout();
+  [[nodiscard]] bool reserve_large_frame();
   [[nodiscard]] coro::task<void> wait_for_memory();
   [[nodiscard]] bool take_frames();
-  [[nodiscard]] bool has_place(const client::client_request& r);
+  [[nodiscard]] bool admits(const client::client_request& r);
   [[nodiscard]] bool refuse_too_large(const std::string& why);
   void take(std::span<const std::byte> frame);
-  void dispatch(const client::client_request& r);
+  void dispatch(client::client_request& r);
   void greet(std::uint64_t id, const client::client_hello& h);
   void bad(const std::string& why);
 
-  direct_replies replies_;
   admin_requests admin_;
   diagnostic_requests diagnostics_;
   watch_requests watches_;
@@ -84,11 +77,11 @@ class native_session final : public connection,
   std::string token_;                                      ///< from the last hello that had one
   node::credentials_ref by_ = the_service().options().own; ///< the caller
   wire::frame_reader reader_;
-  memory_queue::place turn_{the_service().memory().large_requests};
-  std::size_t frame_bytes_ = 0;    ///< size of the large frame that is being read
+  memory_queue::place turn_{the_service().shared().large_requests};
+  reservation large_frame_{the_service().shared().request_bytes}; ///< for the frame that is being read
   coro::time_point listens_since_; ///< since when the session waits for the rest of a large frame
   bool refused_ = false;           ///< the client asked for something that it may not have
-  bool more_frames_ = false;       ///< read frames wait for room
+  bool more_frames_ = false;       ///< read frames wait for capacity
 };
 
 } // namespace quorumd::api

@@ -1,7 +1,5 @@
 #include "daemon/api/native/watch_requests.hpp"
 
-#include "daemon/api/native/required_right.hpp"
-
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -44,9 +42,7 @@ class watch_waits::wait final : public node::watch_client {
       , keyspace_(space)
       , to_(to)
       , by_(by)
-      , start_(start) {
-    ++all_->outbox_.session().profile->watches;
-  }
+      , start_(start) {}
 
   std::list<std::unique_ptr<wait>>::iterator self;
   kv::watch_id id; ///< 0: the wait has left the hub
@@ -79,8 +75,8 @@ class watch_waits::wait final : public node::watch_client {
   }
 
   [[nodiscard]] bool has_room(std::uint64_t, std::size_t bytes) override {
-    if (answered_ || !all_->outbox_.has_room_for_events(bytes, 0, SIZE_MAX)) return false;
-    all_->outbox_.account().expect(bytes);
+    if (answered_ || !all_->outbox_.admits_events(bytes, 0, SIZE_MAX)) return false;
+    all_->outbox_.backpressure().expect(bytes);
     return true;
   }
   void deliver(const kv::delivery& d, std::span<const std::uint64_t>) override {
@@ -126,7 +122,7 @@ class watch_waits::wait final : public node::watch_client {
   template <class Encode>
   void finish(Encode encode) {
     answered_ = true;
-    --all_->outbox_.session().profile->watches;
+    counted_.release();
     all_->outbox_.reply(keyspace_, to_, encode);
   }
   /// For calls from within the hub, which must not be changed then.
@@ -137,6 +133,7 @@ class watch_waits::wait final : public node::watch_client {
   const node::reply_to to_;
   const node::credentials_ref by_;
   const kv::change_place start_;
+  reservation counted_ = all_->outbox_.session().profile->watches.reserve(1);
   bool answered_ = false;
 };
 
@@ -147,6 +144,7 @@ watch_waits::~watch_waits() = default;
 
 void watch_waits::begin(node::keyspace& space, const node::reply_to& to, const node::credentials_ref& by,
                         client::watch_request w) {
+  space.assert_here();
   if (space.is_witness())
     return outbox_.reply(space, to, [&](wire::byte_buffer& b) {
       client::encode_reply(b, to.id,
@@ -197,7 +195,7 @@ void watch_waits::end_all() {
 void watch_requests::take(std::uint64_t id, const node::credentials_ref& by, const client::watch_request& w) {
   auto kept = std::make_shared<const kept_watch>(w);
   const std::size_t held = 2 * (w.key.size() + w.range_end.size()) + wait_bytes;
-  service_.call(id, 0, held, false, {by, required_right(w)},
+  service_.call(id, 0, held, false, {by, kv::action::open_stream},
                 [waits = waits_, by, kept](node::keyspace& space, const node::reply_to& to) {
                   waits->begin(space, to, by, kept->request());
                 });

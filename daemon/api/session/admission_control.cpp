@@ -1,82 +1,117 @@
 #include "daemon/api/session/admission_control.hpp"
 
-namespace quorumd::api {
+#include <algorithm>
 
-bool admission_control::is_welcome(std::uint64_t id, bool for_all) const {
-  const keyspace_pass::refusal no =
-      session_.pass ? session_.pass->objection_to_request(for_all) : keyspace_pass::refusal();
+namespace quorumd::api {
+namespace {
+
+/// Each client may hold so much although others use all memory. It is enough for health and status.
+constexpr std::size_t assured_bytes = 1024;
+/// A guest may send a request of this size although guests use their whole share, so that it can log in.
+constexpr std::size_t assured_guest_request_bytes = 4096;
+
+} // namespace
+
+void admission_control::ticket::release() {
+  if (!slot_) return;
+  session_.loop.assert_here();
+  slot_.release();
+  memory_.release();
+  session_.connection.capacity_freed();
+}
+
+bool admission_control::has_memory() const {
+  const auto is_within_share = [this](const pool& own, const pool& shared) {
+    const std::size_t used = own.used();
+    return used < assured_bytes || (used < own.own_limit() && used < available_in(shared));
+  };
+  if (!is_within_share(budget_.request_bytes, budget_.shared.request_bytes)) return false;
+  if (is_within_share(budget_.reply_bytes, budget_.shared.reply_bytes)) return true;
+  return outbox_.backpressure().has_headroom() &&
+         (!session_.guest.is_guest() || available_in(budget_.shared.reply_bytes) != 0);
+}
+
+bool admission_control::awaits_authorization() const {
+  constexpr std::size_t long_call_bytes = std::size_t{16} * 1024; // more than the usual one takes
+  return session_.guest.is_examined() &&
+         (available_in(budget_.shared.watch_bytes) < long_call_bytes || budget_.shared.requests.available(2) == 0);
+}
+
+bool admission_control::may_buffer(std::size_t more, std::size_t buffered) {
+  const pool& shared = budget_.shared.request_bytes;
+  if (more > shared.available()) return false;
+  if (buffered + more <= assured_guest_request_bytes) return true;
+  const bool is_examined = session_.guest.is_examined(); // first, because the verdict may come meanwhile
+  if (more <= available_in(shared)) return true;
+  // A user's first request arrives together with its token. So a client that is being examined must leave only a
+  // quarter.
+  if (!is_examined || more > shared.available(1)) return false;
+  has_borrowed_ = true;
+  return true;
+}
+
+bool admission_control::keyspace_admits(std::uint64_t id, bool for_all) const {
+  session_.loop.assert_here();
+  if (!session_.pass) return true;
+  const keyspace_pass::refusal no = session_.pass->objection_to_request(for_all);
   if (no.text != nullptr) session_.protocol->refuse(id, no.code, no.text);
   return no.text == nullptr;
 }
 
-bool admission_control::admit(std::uint64_t id, bool urgent, bool for_all) {
+bool admission_control::take_slot(reservation& into, std::uint64_t id, bool urgent, bool for_all) {
   ++arrived_;
-  if (!is_welcome(id, for_all)) return false;
-  const bool within_share = inflight_ == 0 || !session_.guest.is_guest() || session_.limiter.has_place_for_guests();
-  if (inflight_ < session_.options.inflight_max && within_share && session_.limiter.enter(urgent)) {
-    ++inflight_;
-    return true;
-  }
+  if (!keyspace_admits(id, for_all)) return false;
+  const bool within_share = !has_requests() || !session_.guest.is_guest() || available_in(budget_.shared.requests) != 0;
+  if (within_share && !budget_.requests.is_full() && into.try_grow(urgent ? urgent_slots : 0)) return true;
   session_.protocol->refuse(id, node::request_errc::overloaded, node::describe(node::request_errc::overloaded));
   return false;
 }
 
-void admission_control::admit_again() {
-  session_.limiter.enter_again();
-  ++inflight_;
+bool admission_control::admit(std::uint64_t id, bool urgent, bool for_all) {
+  return take_slot(slots_, id, urgent, for_all);
 }
 
-bool admission_control::admit_lasting(std::uint64_t id, std::size_t held) {
-  if (held > budget_.left_in(session_.memory.watches)) {
-    session_.protocol->refuse(
-        id, node::request_errc::overloaded,
-        session_.node.keyspace_id()
-            ? "the watches and waiting calls of this keyspace use all memory that this member allows them"
-            : "the watches and waiting calls of all clients use all memory that limits.watches_bytes_max allows");
-    return false;
-  }
-  session_.memory.watches.take(held);
-  ++lasting_;
-  return true;
+std::shared_ptr<admission_control::ticket> admission_control::admit_local(std::uint64_t id) {
+  reservation slot(budget_.requests);
+  if (!take_slot(slot, id, false, true)) return nullptr;
+  return std::make_shared<ticket>(session_, std::move(slot), reservation());
 }
 
-std::optional<node::reply_to> admission_control::hold_place(std::uint64_t id, std::size_t held) {
-  if (!is_welcome(id, false) || !admit_lasting(id, held)) return std::nullopt;
-  return node::reply_to{
-      .sink = &sink_, .slot = reply_outbox::lasting_slot, .id = id, .held_bytes = static_cast<std::uint32_t>(held)};
+bool admission_control::long_call_fits(std::uint64_t id, std::size_t bytes) const {
+  if (bytes <= available_in(budget_.shared.watch_bytes)) return true;
+  session_.protocol->refuse(
+      id, node::request_errc::overloaded,
+      session_.node.keyspace_id()
+          ? "the watches and waiting calls of this keyspace use all memory that this member allows them"
+          : "the watches and waiting calls of all clients use all memory that limits.watches_bytes_max allows");
+  return false;
+}
+
+std::optional<admission_control::long_call_slot> admission_control::admit_long_call(std::uint64_t id,
+                                                                                    std::size_t bytes) {
+  if (!keyspace_admits(id, false) || !long_call_fits(id, bytes)) return std::nullopt;
+  long_call_slot slot{.to = pin(), .memory = budget_.shared.watch_bytes.reserve(bytes)};
+  slot.to.id = id;
+  return slot;
+}
+
+/// A closed `default` admits the call, and refuses each of its steps.
+std::shared_ptr<admission_control::ticket> admission_control::admit_local_long_call(std::uint64_t id,
+                                                                                    std::size_t bytes) {
+  if (!keyspace_admits(id, true) || !long_call_fits(id, bytes)) return nullptr;
+  return std::make_shared<ticket>(session_, budget_.long_calls.reserve(1), budget_.shared.watch_bytes.reserve(bytes));
 }
 
 node::reply_to admission_control::pin() {
-  ++lasting_;
-  return {.sink = &sink_, .slot = reply_outbox::lasting_slot};
+  long_calls_.grow(1);
+  return {.sink = &outbox_, .slot = reply_outbox::long_call_slot};
 }
 
-void admission_control::release(const answered& came) {
-  inflight_ -= came.requests;
-  lasting_ -= came.lasting;
-  session_.limiter.leave(came.requests);
-}
-
-void admission_control::leave_place() {
-  --inflight_;
-  session_.limiter.leave(1);
-  session_.connection.room_came();
-}
-
-bool admission_control::take_lasting_place(std::uint64_t id, std::size_t held) {
-  return is_welcome(id, true) && admit_lasting(id, held); // each of its steps is a request
-}
-
-void admission_control::leave_lasting_place(std::size_t held) {
-  session_.memory.watches.give(held);
-  --lasting_;
-  session_.connection.room_came();
-}
-
-bool admission_control::awaits_its_standing() const {
-  constexpr std::size_t lasting_call_bytes = std::size_t{16} * 1024; // more than the usual one takes
-  return session_.guest.is_examined() &&
-         (budget_.left_in(session_.memory.watches) < lasting_call_bytes || !session_.limiter.has_place_for_guests());
+void admission_control::answered(const reply_batch& batch) {
+  slots_.shrink(batch.requests);
+  request_bytes_.shrink(batch.request_bytes);
+  long_calls_.shrink(batch.long_calls);
+  QUORUMD_INVARIANT(slots_ || !request_bytes_, "the last answer returns the last bytes of requests");
 }
 
 } // namespace quorumd::api

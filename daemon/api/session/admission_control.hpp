@@ -1,64 +1,114 @@
 #pragma once
 
-#include "daemon/api/session/memory_budget.hpp"
 #include "daemon/api/session/reply_outbox.hpp"
 #include "daemon/api/session/session_context.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <utility>
 
 namespace quorumd::api {
 
-/// Bounds the requests and the lasting calls that one connection has in flight. Each takes a place until it is
-/// answered. A function that gives no place has refused the request `id`. Belongs to the connection's loop.
+/// Decides whether a connection may take a further request, by the counts of its budget (budget.hpp).
+///
+/// A protocol first asks has_memory() and has_slot(), and stops taking requests while they fail. That is backpressure,
+/// and the client sees no error. If the shared pools have no slot for a request that was taken, it is refused as
+/// overloaded. A function that returns false or nothing has refused the request `id` already.
+///
+/// Guests (see guest_status) get only half of each shared pool, so they cannot keep users out. Belongs to the
+/// connection's loop.
 class admission_control {
  public:
-  admission_control(const session_context& s, const memory_budget& budget, node::reply_sink& sink)
-      : session_(s)
-      , budget_(budget)
-      , sink_(sink) {}
+  /// The slot of a request or a long call that the connection's loop answers itself. The connection lives at least as
+  /// long as the slot is held.
+  class ticket {
+   public:
+    ticket(const session_context& s, reservation slot, reservation memory)
+        : session_(s)
+        , slot_(std::move(slot))
+        , memory_(std::move(memory)) {}
+    ticket(const ticket&) = delete;
+    ticket& operator=(const ticket&) = delete;
+    ~ticket() { release(); }
+    /// For a callback, because its last copy may be destroyed on another loop.
+    void release();
 
-  // --- places that the group's answer returns ---
+   private:
+    const session_context& session_;
+    reservation slot_;
+    reservation memory_;
+  };
+
+  /// A long call that the group's loop ends with reply_outbox::release(). It must release the memory before that.
+  struct long_call_slot {
+    node::reply_to to;
+    reservation memory;
+  };
+
+  /// Requests for health and status have so many further slots, so they are answered when all others are refused.
+  static constexpr std::size_t urgent_slots = 64;
+
+  admission_control(const session_context& s, reply_outbox& outbox)
+      : session_(s)
+      , budget_(s.budget)
+      , outbox_(outbox) {}
+
+  // --- backpressure ---
+  /// False: the client's requests or replies take its whole share.
+  [[nodiscard]] bool has_memory() const;
+  /// An eighth of the connection's slots stays for further steps of calls that need several.
+  [[nodiscard]] bool has_slot() const {
+    return budget_.requests.used() < session_.options.inflight_max - session_.options.inflight_max / 8;
+  }
+  /// Whether guests are short of capacity, and the group is about to say whether this client is one.
+  [[nodiscard]] bool awaits_authorization() const;
+  /// The part of a shared pool that this client may still take.
+  [[nodiscard]] std::size_t available_in(const pool& p) const { return p.available(session_.guest.is_guest() ? 2 : 0); }
+  /// Whether so many more bytes may be received for an incomplete request that has `buffered` bytes.
+  [[nodiscard]] bool may_buffer(std::size_t more, std::size_t buffered);
+  /// Whether the client took more than the guests' share while it was examined, and has turned out to be a guest.
+  [[nodiscard]] bool has_overdrawn() const {
+    return has_borrowed_ && !session_.guest.is_examined() && session_.guest.is_guest();
+  }
+
+  // --- requests that the group answers; their reply_batch returns the slots and the bytes ---
   /// A closed `default` serves only requests that are `for_all`.
   [[nodiscard]] bool admit(std::uint64_t id, bool urgent = false, bool for_all = false);
   /// For a request that continues an answer. It may exceed the limits.
-  void admit_again();
-  /// For a call that lasts, until reply_outbox::release(). It takes `held` bytes of the memory for watches, and does
-  /// not count towards inflight_max.
-  [[nodiscard]] std::optional<node::reply_to> hold_place(std::uint64_t id, std::size_t held);
+  void admit_continuation() { slots_.grow(1); }
+  /// Counts the memory of the request that was admitted last.
+  void add_request_bytes(std::size_t bytes) { request_bytes_.grow(bytes); }
+  /// A long call takes `bytes` of the memory for watches, and none of the slots for requests.
+  [[nodiscard]] std::optional<long_call_slot> admit_long_call(std::uint64_t id, std::size_t bytes);
   /// Keeps the connection alive until reply_outbox::release().
   [[nodiscard]] node::reply_to pin();
-  void release(const answered& came);
+  void answered(const reply_batch& batch);
 
-  // --- places for requests and lasting calls that the group does not answer ---
-  [[nodiscard]] bool take_place(std::uint64_t id) { return admit(id, false, true); }
-  void leave_place();
-  [[nodiscard]] bool take_lasting_place(std::uint64_t id, std::size_t held);
-  void leave_lasting_place(std::size_t held);
+  // --- requests that this loop answers ---
+  [[nodiscard]] std::shared_ptr<ticket> admit_local(std::uint64_t id);
+  [[nodiscard]] std::shared_ptr<ticket> admit_local_long_call(std::uint64_t id, std::size_t bytes);
 
-  /// Whether this connection may have one more request under way. An eighth of the places is left for further steps of
-  /// calls that need several.
-  [[nodiscard]] bool has_place() const {
-    return inflight_ < session_.options.inflight_max - session_.options.inflight_max / 8;
-  }
-  /// Whether guests are short of room, and the group is about to say whether this client is one.
-  [[nodiscard]] bool awaits_its_standing() const;
-  [[nodiscard]] bool has_requests() const { return inflight_ != 0; }
   /// The requests since the last call, also refused ones.
   [[nodiscard]] std::size_t take_arrived() { return std::exchange(arrived_, 0); }
-  [[nodiscard]] bool idle() const { return inflight_ == 0 && lasting_ == 0; }
+  [[nodiscard]] bool has_requests() const { return budget_.requests.used() != 0; }
+  [[nodiscard]] bool idle() const { return !has_requests() && budget_.long_calls.used() == 0; }
 
  private:
-  [[nodiscard]] bool is_welcome(std::uint64_t id, bool for_all) const;
-  [[nodiscard]] bool admit_lasting(std::uint64_t id, std::size_t held);
+  [[nodiscard]] bool keyspace_admits(std::uint64_t id, bool for_all) const;
+  [[nodiscard]] bool take_slot(reservation& into, std::uint64_t id, bool urgent, bool for_all);
+  [[nodiscard]] bool long_call_fits(std::uint64_t id, std::size_t bytes) const;
 
   const session_context& session_;
-  const memory_budget& budget_;
-  node::reply_sink& sink_;
-  std::size_t inflight_ = 0; ///< includes requests that wait for service::submit()
-  std::size_t lasting_ = 0;
+  connection_budget& budget_;
+  reply_outbox& outbox_;
+  // The sums over everything that the group has yet to answer.
+  reservation slots_{budget_.requests};
+  reservation request_bytes_{budget_.request_bytes};
+  reservation long_calls_{budget_.long_calls};
   std::size_t arrived_ = 0;
+  bool has_borrowed_ = false; ///< see has_overdrawn()
 };
 
 } // namespace quorumd::api

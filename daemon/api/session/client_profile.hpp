@@ -1,9 +1,9 @@
 #pragma once
 
+#include "daemon/api/budget/pool.hpp"
 #include "daemon/kv/keyspace_id.hpp"
 #include "daemon/protocol/clients.hpp"
 
-#include <atomic>
 #include <mutex>
 #include <string_view>
 
@@ -26,13 +26,13 @@ class client_profile {
   [[nodiscard]] client::client_row row() const {
     const std::lock_guard lock(mutex_);
     client::client_row r = row_;
-    r.watches = watches;
+    r.watches = watches.used();
     return r;
   }
 
   const kv::keyspace_id keyspace;
   const bool is_admin;
-  std::atomic<std::size_t> watches{0};
+  pool watches; ///< it only counts
 
  private:
   void set(std::string& field, std::string_view to) {

@@ -50,13 +50,6 @@ void cluster_admin::join(const client::join_request& r, coro::time_point deadlin
   services_.members->join_at_leader(r, deadline, std::move(done));
 }
 
-cluster_admin::invited cluster_admin::invite(invitations& all, const client::invitation_request& r) const {
-  if (keyspace_.is_witness()) return invited::at_witness;
-  if (!all.keep(r.id, {r.name, r.sealed, keyspace_.now() + r.valid}, keyspace_.now())) return invited::too_many;
-  keyspace_.accounts().guard().audit(by_, {.action = "invite", .object = r.name});
-  return invited::kept;
-}
-
 bool cluster_admin::is_leader() const {
   return keyspace_.cluster().leads();
 }
@@ -188,10 +181,6 @@ bool cluster_admin::is_loading() const {
   return keyspace_.state().is_loading();
 }
 
-client::watchers_reply cluster_admin::watchers(std::string_view key) const {
-  return {.ranges = keyspace_.watchers_of(key, client::watchers_named_max)};
-}
-
 std::optional<client_survey::scope> cluster_admin::visible_clients() const {
   const bool is_admin = node::caller_of(by_).how == kv::caller::kind::member;
   if (!is_admin && !keyspace_.accounts().view().known()) return std::nullopt;
@@ -216,7 +205,7 @@ void cluster_admin::audit_closing(const client::clients_request& r, const client
 void cluster_admin::read_snapshot(const client::snapshot_request& r, node::snapshot_format f,
                                   node::snapshot_receiver done) const {
   if (f == node::snapshot_format::own && node::is_unproven_among_tenants(keyspace_.store(), by_))
-    return done({.error = wire::request_errc::refused, .text = node::only_for_operators, .reply = {}});
+    return done(node::only_for_operators<node::snapshot_answer>());
   const auto audited = [*this, opens = r.handle == 0, done = std::move(done)](const node::snapshot_answer& a) {
     if (opens && a.reply.handle != 0) keyspace_.accounts().guard().audit(by_, node::audit_of(kv::action::copy_state));
     done(a);
@@ -249,7 +238,7 @@ void cluster_admin::read_dated_log(const client::log_request& r, cluster_id clus
     if (a.error != wire::request_errc::none) return done(a);
     // A member that lagged knows only now whether the entries are those of tenants, or of users.
     if (node::is_unproven_among_tenants(keyspace_.store(), by_))
-      return done({.error = wire::request_errc::refused, .text = node::only_for_operators});
+      return done(node::only_for_operators<node::log_answer>());
     if (const auto allowed = keyspace_.accounts().guard().check(by_, kv::action::copy_state); !allowed)
       return done({.error = wire::request_errc::denied, .text = allowed.error().message()});
     if (!r.after && services_.keyspaces != nullptr)

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/session/group_reply.hpp"
 #include "daemon/api/session/service.hpp"
 #include "daemon/node/keyspace/keyspace.hpp"
@@ -32,12 +31,13 @@ class cluster_admin {
     revision compacted;
   };
   using at_follower = node::at_follower;
-  enum class invited : std::uint8_t { kept, at_witness, too_many };
 
   cluster_admin(node::keyspace& space, node::credentials_ref by)
       : keyspace_(space)
       , services_(space.cluster().administration())
-      , by_(std::move(by)) {}
+      , by_(std::move(by)) {
+    space.assert_here();
+  }
 
   /// The newest configuration, which may be uncommitted.
   [[nodiscard]] client::members_reply members() const;
@@ -47,7 +47,6 @@ class cluster_admin {
   void change_members(const client::member_change& c, at_follower how, coro::time_point deadline,
                       node::member_receiver done) const;
   void join(const client::join_request& r, coro::time_point deadline, node::member_receiver done) const;
-  [[nodiscard]] invited invite(invitations& all, const client::invitation_request& r) const;
 
   [[nodiscard]] bool is_leader() const;
   /// The leader's client address. Empty if this member leads, or the address is unknown.
@@ -67,8 +66,6 @@ class cluster_admin {
   [[nodiscard]] std::optional<state_hashes> hashes(std::optional<revision> at = {}) const;
   /// While this holds, only the hashes of the current revision are right.
   [[nodiscard]] bool is_loading() const;
-  [[nodiscard]] client::watchers_reply watchers(std::string_view key) const;
-  [[nodiscard]] client::links_reply links() const { return keyspace_.cluster().links(); }
 
   /// Nothing: this member cannot judge the caller.
   [[nodiscard]] std::optional<client_survey::scope> visible_clients() const;

@@ -18,20 +18,20 @@ constexpr std::size_t unsent_bytes_max = std::size_t{64} * 1024;
 /// closed when they exceed it by this much.
 constexpr std::size_t reply_slack = 2 * kv::reply_bytes_max;
 /// How long a client may read nothing while the memory of all clients is nearly full.
-constexpr auto reply_patience = std::chrono::seconds(1);
-/// A client that only pauses a call gets more time the less it holds: reply_patience for so many bytes, up to a limit.
+constexpr auto unread_timeout = std::chrono::seconds(1);
+/// A client that only pauses a call gets more time the less it holds: unread_timeout for so many bytes, up to a limit.
 constexpr std::size_t paused_bytes = std::size_t{1} << 20;
-constexpr std::size_t paused_patience_factor_max = 5;
+constexpr std::size_t paused_timeout_factor_max = 5;
 /// The time for which a client with too many unsent replies may take nothing.
 constexpr auto stall_max = std::chrono::milliseconds(200);
 /// How long a node that stops waits for the kernel to deliver a connection's last bytes.
 constexpr auto delivery_max = std::chrono::seconds(2);
-constexpr auto delivery_look_every = std::chrono::milliseconds(2);
+constexpr auto delivery_check_interval = std::chrono::milliseconds(2);
 /// How long a connection beyond limits.clients_max may ask for health.
 constexpr auto health_only_for = std::chrono::seconds(10);
-/// How long a guest may stay while places for clients are scarce.
-constexpr auto guest_patience = std::chrono::seconds(2);
-constexpr auto busy_guest_patience = std::chrono::seconds(5); ///< it may wait for its log-in
+/// How long a guest may stay while slots for clients are scarce.
+constexpr auto guest_timeout = std::chrono::seconds(2);
+constexpr auto busy_guest_timeout = std::chrono::seconds(5); ///< it may wait for its log-in
 
 } // namespace
 
@@ -52,13 +52,14 @@ connection::connection(const session_resources& p, std::unique_ptr<coro::stream>
 }
 
 coro::task<void> connection::serve() {
+  loop_.assert_here();
   stream_->heed_abort(); // a client that closed the connection may have sent its requests to another node since
   reading_.spawn(run_reader());
   writing_.spawn(run_writer());
   if (reads_always()) writing_.spawn(run_taking());
   co_await reading_.join();
   reading_ended();
-  service_.submit(); // answers return the places of the gathered requests
+  service_.submit(); // answers return the slots of the gathered requests
   // The answers refer to this object, so it stays until every request is answered.
   while (!settled()) co_await settled_.wait();
   writing_.cancel();
@@ -66,15 +67,17 @@ coro::task<void> connection::serve() {
   // The node stops, and the client may still send. A close would then discard the end of the last answer.
   const coro::time_point until = loop_.now() + delivery_max;
   while (stopped_ && !broken_ && stream_->undelivered_bytes() != 0 && loop_.now() < until)
-    co_await loop_.timers().sleep_for(delivery_look_every);
+    co_await loop_.timers().sleep_for(delivery_check_interval);
   wire::byte_buffer farewell;
   if (stopped_ && !broken_) encode_farewell(farewell);
   if (!farewell.empty()) (void)stream_->write_some(farewell.bytes()); // without it, the client only knows less
+  QUORUMD_INVARIANT(service_.admission().idle(), "no request begins after the writer has ended");
   stream_->close();
-  answers_hold(0); // a client may leave without having taken everything
+  unsent_.release(); // a client may leave without having taken everything
 }
 
 void connection::stop_reading() {
+  loop_.assert_here();
   stopped_ = true;
   reading_.cancel();
 }
@@ -118,7 +121,7 @@ coro::task<void> connection::end_turn() {
 coro::task<void> connection::run_taking() {
   for (;;) {
     co_await resume_.wait();
-    take_left();
+    resume_waiting();
     service_.submit();
     if (!out_.empty()) wake_.set();
   }
@@ -135,40 +138,43 @@ void connection::leave_if_evicted() {
   break_off();
 }
 
-void connection::replies_came() {
+void connection::replies_arrived() {
   leave_if_evicted(); // the replies may have data that the client may no longer see
-  const answered came = take_replies();
+  reply_batch came = take_replies();
+  unsent_.absorb(std::move(came.memory));
+  if (!broken_) fill_output();
+  count_unsent();
   if (replies_unwritten_ == 0) replies_since_ = came.made_at;
   replies_unwritten_ += came.requests;
   if (came.dropped != 0) observer_.answers_dropped(stream_->remote(), came.dropped);
   resume_.set();
   if (broken_) drop_replies();
-  if (too_slow()) give_up_slow();
+  if (too_slow()) close_as_slow();
   if (settled()) settled_.set();
   if (!out_.empty()) wake_.set();
 }
 
-void connection::room_came() {
+void connection::capacity_freed() {
   resume_.set();
   if (settled()) settled_.set();
 }
 
-void connection::answers_hold(std::size_t bytes) {
-  if (bytes > held_)
-    service_.budget().holds(bytes - held_);
-  else if (bytes < held_)
-    service_.budget().left(held_ - bytes);
-  held_ = bytes;
+void connection::count_unsent() {
+  const std::size_t before = unsent_.amount();
+  unsent_.resize(out_.size() + held_back_bytes());
+  if (unsent_.amount() < before) service_.reply_bytes_freed();
 }
 
-void connection::answers_left(std::size_t bytes) {
-  held_ -= bytes;
-  service_.budget().left(bytes);
+void connection::output_changed() {
+  if (broken_) return drop_replies();
+  count_unsent();
+  if (!out_.empty()) wake_.set();
 }
 
 void connection::drop_replies() {
-  service_.budget().left(out_.size());
+  drop_held_back();
   out_.clear();
+  count_unsent();
 }
 
 coro::task<void> connection::run_writer() {
@@ -195,7 +201,8 @@ coro::task<void> connection::write_out() {
       out_.consume(*n);
       sent(*n);
       stalled_ = false;
-      if (out_.empty()) make_more();
+      if (out_.empty()) fill_output();
+      count_unsent();
       continue;
     }
     if (n.error() != boost::asio::error::would_block) {
@@ -204,7 +211,7 @@ coro::task<void> connection::write_out() {
     }
     if (!std::exchange(stalled_, true)) stalled_since_ = loop_.now();
     if (too_slow()) {
-      give_up_slow();
+      close_as_slow();
       co_return;
     }
     co_await stream_->writable();
@@ -217,28 +224,28 @@ coro::task<void> connection::write_out() {
 bool connection::too_slow() {
   if (!stalled_) return false;
   const std::size_t most = service_.options().queue_bytes_max + reply_slack;
-  const std::size_t held = service_.budget().reply_bytes();
+  const std::size_t held = service_.budget().reply_bytes.used();
   return held > 2 * most || (held > most && loop_.now() - stalled_since_ >= stall_max);
 }
 
 /// Whether the client does not read, and other clients need the memory.
 bool connection::blocks_replies(coro::time_point now) {
-  if (!service_.memory().replies.nearly_full()) return false;
-  if (stalled_ && now - stalled_since_ >= reply_patience) return true;
-  if (now - asked_if_held_up_ < reply_patience) return false;
-  const bool was_short_before = now - std::exchange(asked_if_held_up_, now) < 3 * reply_patience;
+  if (!service_.shared().reply_bytes.is_nearly_full()) return false;
+  if (stalled_ && now - stalled_since_ >= unread_timeout) return true;
+  if (now - asked_if_held_up_ < unread_timeout) return false;
+  const bool was_short_before = now - std::exchange(asked_if_held_up_, now) < 3 * unread_timeout;
   if (!is_held_up() || !was_short_before) held_up_since_ = now;
   const std::size_t factor =
-      std::clamp<std::size_t>(paused_bytes / (service_.budget().reply_bytes() + 1), 1, paused_patience_factor_max);
-  return now - held_up_since_ >= reply_patience * static_cast<int>(factor);
+      std::clamp<std::size_t>(paused_bytes / (service_.budget().reply_bytes.used() + 1), 1, paused_timeout_factor_max);
+  return now - held_up_since_ >= unread_timeout * static_cast<int>(factor);
 }
 
-void connection::give_up_slow() {
-  observer_.slow_client(stream_->remote(), service_.budget().reply_bytes());
+void connection::close_as_slow() {
+  observer_.slow_client(stream_->remote(), service_.budget().reply_bytes.used());
   break_off();
 }
 
-std::string connection::complaint(coro::time_point now) {
+std::string connection::close_reason(coro::time_point now) {
   if (!heard_ && now - since_ >= service_.options().handshake_timeout)
     return "it sent no complete request within limits.handshake_timeout";
   return {};
@@ -246,24 +253,25 @@ std::string connection::complaint(coro::time_point now) {
 
 bool connection::is_in_the_way(coro::time_point now) {
   return service_.rights().guest().is_guest() &&
-         now - since_ >= (service_.admission().has_requests() ? busy_guest_patience : guest_patience);
+         now - since_ >= (service_.admission().has_requests() ? busy_guest_timeout : guest_timeout);
 }
 
-void connection::look_after(coro::time_point now, bool crowded) {
+void connection::check_deadlines(coro::time_point now, bool crowded) {
+  loop_.assert_here();
   traffic_.at(now).requests += service_.admission().take_arrived();
   leave_if_evicted();
   if (broken_) return;
   // A watch sends nothing more, and this member may know its user by now. A node that stops may never answer.
   // Once the writer is cancelled, serve() waits for no further answer.
   if (!stopped_ && !writing_.cancelled()) service_.rights().meet(service_.rights().guest().last_shown());
-  if (const std::string why = complaint(now); !why.empty()) {
+  if (const std::string why = close_reason(now); !why.empty()) {
     observer_.bad_client(stream_->remote(), why);
     break_off();
   } else if (too_slow() || blocks_replies(now)) {
-    give_up_slow();
+    close_as_slow();
   } else if (service_.options().only_health && now - since_ >= health_only_for) {
     break_off();
-  } else if (service_.budget().has_overdrawn() || (crowded && is_in_the_way(now))) {
+  } else if (service_.admission().has_overdrawn() || (crowded && is_in_the_way(now))) {
     observer_.bad_client(stream_->remote(),
                          "other clients need its place or memory, and this member knows no role of it");
     break_off();
@@ -272,13 +280,13 @@ void connection::look_after(coro::time_point now, bool crowded) {
     break_off();
   }
   // Other clients may have returned memory.
-  service_.budget().offer_room();
+  service_.unblock_replies();
   resume_.set();
 }
 
 client::client_row connection::row() {
   client::client_row r = profile().row();
-  r.queued_bytes = service_.budget().request_bytes() + service_.budget().reply_bytes();
+  r.queued_bytes = service_.budget().request_bytes.used() + service_.budget().reply_bytes.used();
   traffic_.current().requests += service_.admission().take_arrived();
   traffic_.read(loop_.now(), [&r](const traffic& t, double to_rate) {
     r.requests += static_cast<double>(t.requests) * to_rate;
@@ -295,6 +303,7 @@ void connection::dismiss(const std::string& why) {
 }
 
 void connection::break_off() {
+  loop_.assert_here();
   broken_ = true;
   service_.outbox().client_gone();
   drop_replies();

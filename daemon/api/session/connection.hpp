@@ -19,18 +19,24 @@
 
 namespace quorumd::api {
 
-/// One client connection, on the client port or the admin socket, with one reader and one writer. The reader takes
-/// everything that the socket has, passes it to the group as one batch, and continues. Replies come back through the
-/// service and leave in one write. Derived classes implement the protocol.
+/// One client connection, on the client port or the admin socket. It owns the socket, and derived classes implement
+/// the protocol. Two coroutines live as long as it does, so a request costs no task:
 ///
-/// A connection lives until every request that it passed on is answered.
+/// - The reader takes everything that the socket has, passes it to the group as one batch, and continues. It pauses
+///   while admission_control has no memory for the client.
+/// - The writer sends everything that has gathered in one write.
+///
+/// A connection is serving, then draining after its reader has ended, and closed when every request is answered and
+/// every answer written. It may break in any state: it then drops its answers, but still waits for them, because the
+/// group holds pointers to it.
+///
+/// One reservation covers all unsent answers, in the form that they have now. Belongs to its loop.
 class connection : protected connection_events {
  public:
   virtual ~connection() = default;
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
 
-  // On its loop.
   /// Serves the client until the connection has ended and every answer is written. Do not cancel it.
   [[nodiscard]] coro::task<void> serve();
   /// Reads no more requests. Requests under way are answered.
@@ -38,9 +44,9 @@ class connection : protected connection_events {
   /// Reads and writes nothing more. serve() returns when the requests under way have ended.
   void break_off();
 
-  /// Checks regularly that the client sends whole requests and reads its replies, and lets the reader continue if there
-  /// is room. `crowded`: places for clients are scarce.
-  void look_after(coro::time_point now, bool crowded);
+  /// Checks regularly that the client sends whole requests and reads its replies, and lets the reader continue if it
+  /// may. `crowded`: slots for clients are scarce.
+  void check_deadlines(coro::time_point now, bool crowded);
   /// Closes it, and logs the reason.
   void dismiss(const std::string& why);
 
@@ -51,21 +57,23 @@ class connection : protected connection_events {
  protected:
   connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o, observer& watcher);
 
-  /// Reads once, or waits until there is something to read or room for it. False: nothing more is to be read.
+  /// Reads once, or waits until there is something to read or memory for it. False: nothing more is to be read.
   [[nodiscard]] virtual coro::task<bool> read_once() = 0;
   /// Takes the replies that arrived, with service::take().
-  virtual answered take_replies() = 0;
+  virtual reply_batch take_replies() = 0;
   /// Whether everything to be written is in out().
   [[nodiscard]] virtual bool all_made() const { return true; }
+  /// The bytes of answers that the protocol holds besides out().
+  [[nodiscard]] virtual std::size_t held_back_bytes() const { return 0; }
   /// The socket took so many bytes of out().
-  virtual void sent(std::size_t bytes) { service_.budget().left(bytes); }
-  /// The socket took all of out(). The protocol may append more.
-  virtual void make_more() {}
-  /// Drops everything that is still to be written.
-  virtual void drop_replies();
-  /// Continues requests that waited for room. Only for protocols that read while they wait (reads_always()). The others
-  /// wait for resumed() in read_once().
-  virtual void take_left() {}
+  virtual void sent(std::size_t) {}
+  /// Replies have arrived, or the socket took all of out(). The protocol may append more.
+  virtual void fill_output() {}
+  /// Drops everything that the protocol holds besides out(), which is cleared afterwards.
+  virtual void drop_held_back() {}
+  /// Continues requests that waited for capacity. Only for protocols that read while they wait (reads_always()). The
+  /// others wait for resumed() in read_once().
+  virtual void resume_waiting() {}
   [[nodiscard]] virtual bool reads_always() const { return false; }
   /// The reader has ended. The protocol ends the client's calls that the group does not end itself.
   virtual void reading_ended() {}
@@ -74,7 +82,7 @@ class connection : protected connection_events {
   /// Whether the client's flow control has held an answer back since the previous call. The socket does not show that.
   [[nodiscard]] virtual bool is_held_up() { return false; }
   /// The reason to close the connection now; empty if there is none.
-  [[nodiscard]] virtual std::string complaint(coro::time_point now);
+  [[nodiscard]] virtual std::string close_reason(coro::time_point now);
 
   /// Reads into `into` and returns the number of bytes. If the socket has none, it waits and returns 0. Nothing: the
   /// other end has closed.
@@ -83,17 +91,11 @@ class connection : protected connection_events {
   void run(coro::task<void> t) { writing_.spawn(std::move(t)); }
   /// Passes on the requests of this read, and then lets other work of the loop run.
   [[nodiscard]] coro::task<void> end_turn();
-  /// For protocols that encode answers again on this loop. `bytes` arrived from the group.
-  ///
-  /// answers_hold() then tells the service how many bytes the answers take in their new form, and answers_left() how
-  /// many of them were written.
-  void answers_came(std::size_t bytes) { held_ += bytes; }
-  void answers_hold(std::size_t bytes);
-  /// See answers_came().
-  void answers_left(std::size_t bytes);
+  /// Counts the answers that the protocol has added or dropped, and wakes the writer.
+  void output_changed();
   /// The client has sent a whole request.
   void heard() { heard_ = true; }
-  void wake_writer() { wake_.set(); }
+
   [[nodiscard]] coro::task<void> resumed();
   [[nodiscard]] service& the_service() { return service_; }
   [[nodiscard]] wire::byte_buffer& out() { return out_; }
@@ -101,8 +103,8 @@ class connection : protected connection_events {
   [[nodiscard]] const std::string& remote() const { return stream_->remote(); }
   [[nodiscard]] coro::time_point since() const { return since_; }
 
-  void replies_came() final;
-  void room_came() final;
+  void replies_arrived() final;
+  void capacity_freed() final;
 
  private:
   struct traffic {
@@ -117,7 +119,9 @@ class connection : protected connection_events {
   coro::task<void> run_writer();
   coro::task<void> run_taking();
   coro::task<void> write_out();
-  void give_up_slow();
+  void count_unsent();
+  void drop_replies();
+  void close_as_slow();
   void leave_if_evicted();
   [[nodiscard]] bool too_slow();
   [[nodiscard]] bool blocks_replies(coro::time_point now);
@@ -133,13 +137,13 @@ class connection : protected connection_events {
   coro::task_group writing_;
   coro::event wake_;
   coro::event settled_; ///< everything is answered and written
-  coro::event resume_;  ///< the reader may have room again
+  coro::event resume_;  ///< the reader may have capacity again
   wire::byte_buffer out_{idle_buffer_bytes};
   const coro::time_point since_;
-  metrics::recent<traffic, coro::time_point> traffic_{since_}; ///< look_after() advances it
+  metrics::recent<traffic, coro::time_point> traffic_{since_}; ///< check_deadlines() advances it
   coro::time_point replies_since_;                             ///< when the oldest unwritten reply was made
   std::size_t replies_unwritten_ = 0;
-  std::size_t held_ = 0; ///< bytes that the service counts for this connection
+  reservation unsent_{service_.budget().reply_bytes};
   coro::time_point stalled_since_;
   coro::time_point asked_if_held_up_;
   coro::time_point held_up_since_;

@@ -19,6 +19,8 @@ class group_reply {
 
   /// The id that the protocol gave to the request.
   [[nodiscard]] std::uint64_t id() const { return to_.id; }
+  [[nodiscard]] const node::reply_to& to() const { return to_; }
+  [[nodiscard]] const coro::clock& clock() const { return outbox_.session().loop.timers().the_clock(); }
   [[nodiscard]] node::keyspace_host& node() const { return outbox_.session().node; }
   [[nodiscard]] const session_options& options() const { return outbox_.session().options; }
   /// The members, with the addresses that keep this client in its keyspace.

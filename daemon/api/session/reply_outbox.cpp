@@ -32,11 +32,11 @@ void reply_outbox::encode_or_drop(const node::reply_to& to, const Reply& r) {
 void reply_outbox::wrote(const node::reply_to& to, const kv::result<kv::reply>& r) {
   if (r) log_.wrote(to, *r);
   if (const std::size_t more = node::unreserved_bytes(to, r); more != 0) {
-    if (session_.memory.replies.is_overdrawn()) {
+    if (session_.shared.is_overdrawn()) {
       session_.node.the_keyspace().answer_ended(node::answer_id::of(to));
       return failed(to, node::request_errc::unknown, wire::reply_dropped);
     }
-    replies_.expect(more);
+    backpressure_.expect(more);
   }
   const std::size_t before = staged_.size();
   encode_or_drop(to, r);
@@ -51,7 +51,7 @@ void reply_outbox::ranged(const node::reply_to& to, const kv::result<kv::range_r
 
 void reply_outbox::failed(const node::reply_to& to, node::request_errc why, std::string_view detail) {
   const std::string_view text = detail.empty() ? node::describe(why) : detail;
-  if (detail == wire::reply_dropped) ++staged_answers_.dropped; // here or by the leader
+  if (client::earlier_text::is_dropped_reply(why, detail)) ++staged_batch_.dropped; // here or by the leader
   const bool elsewhere = why == node::request_errc::not_leader;
   const std::string_view leader =
       elsewhere ? session_.node.the_keyspace().cluster().leader_address() : std::string_view();
@@ -62,56 +62,57 @@ void reply_outbox::failed(const node::reply_to& to, node::request_errc why, std:
 
 /// Called exactly once for each request, even if its client has left.
 void reply_outbox::answer_made(const node::reply_to& to, std::size_t staged_before, bool failed) {
-  if (to.slot == lasting_slot) {
-    session_.memory.watches.give(to.held_bytes);
-    ++staged_answers_.lasting;
+  if (to.slot == long_call_slot) {
+    ++staged_batch_.long_calls;
     return;
   }
   log_.answered(to, staged_.size() - staged_before, failed);
-  replies_.unreserve(to.reserved);
-  ++staged_answers_.requests;
-  staged_answers_.request_bytes += to.held_bytes;
+  backpressure_.remove_estimate(to.reserved);
+  ++staged_batch_.requests;
+  staged_batch_.request_bytes += to.held_bytes;
 }
 
 bool reply_outbox::has_room(const node::reply_to& to) const {
-  if (to.continues) return session_.memory.replies.left() != 0; // page_sender bounds this client's pages
-  return replies_.has_room(staged_.size());
+  if (to.continues) return session_.shared.reply_bytes.available() != 0; // page_sender bounds this client's pages
+  return backpressure_.admits(staged_.size());
 }
 
 bool reply_outbox::has_spare_room(const node::reply_to& to, std::size_t bytes) const {
   if (to.continues) return false;
-  if (bytes <= node::small_reply_bytes) return replies_.has_headroom_for(staged_.size(), bytes);
-  return replies_.has_room(staged_.size(), reply_account::kind::pageable);
+  if (bytes <= node::small_reply_bytes) return backpressure_.admits_small(staged_.size(), bytes);
+  return backpressure_.admits(staged_.size(), reply_backpressure::kind::pageable);
 }
 
 void reply_outbox::flush() {
-  replies_.settle(staged_.size());
+  session_.node.the_keyspace().assert_here();
+  reservation memory = backpressure_.end_turn(staged_.size());
   const coro::time_point now = session_.loop.now();
   const trace_list traces = log_.flush(now);
   {
     const std::lock_guard lock(mutex_);
-    const answered more = std::exchange(staged_answers_, {});
-    flushed_answers_.requests += more.requests;
-    flushed_answers_.request_bytes += more.request_bytes;
-    flushed_answers_.lasting += more.lasting;
-    flushed_answers_.dropped += more.dropped;
-    flushed_answers_.bytes += staged_.size();
-    flushed_answers_.traces.prepend(traces);
+    flushed_batch_.requests += std::exchange(staged_batch_.requests, 0);
+    flushed_batch_.request_bytes += std::exchange(staged_batch_.request_bytes, 0);
+    flushed_batch_.long_calls += std::exchange(staged_batch_.long_calls, 0);
+    flushed_batch_.dropped += std::exchange(staged_batch_.dropped, 0);
+    flushed_batch_.memory.absorb(std::move(memory));
+    flushed_batch_.traces.prepend(traces);
     move_replies(staged_, flushed_);
     if (std::exchange(notified_, true)) return;
-    flushed_answers_.made_at = now;
+    flushed_batch_.made_at = now;
   }
   if (session_.loop.here())
-    session_.connection.replies_came();
+    session_.connection.replies_arrived();
   else
-    session_.loop.post([this] { session_.connection.replies_came(); });
+    session_.loop.post([this] { session_.connection.replies_arrived(); });
 }
 
-answered reply_outbox::take(wire::byte_buffer& out) {
+reply_batch reply_outbox::take(wire::byte_buffer& out) {
   const std::lock_guard lock(mutex_);
+  QUORUMD_INVARIANT(notified_, "a connection takes replies only after the outbox has told it");
+  QUORUMD_INVARIANT(flushed_batch_.memory.amount() == flushed_.size(), "a batch has a reservation for all its bytes");
   move_replies(flushed_, out);
   notified_ = false;
-  return std::exchange(flushed_answers_, {});
+  return std::exchange(flushed_batch_, {.memory = reservation(session_.budget.reply_bytes)});
 }
 
 } // namespace quorumd::api

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/session/reply_account.hpp"
+#include "daemon/api/session/reply_backpressure.hpp"
 #include "daemon/api/session/request_log.hpp"
 #include "daemon/api/session/session_context.hpp"
 #include "daemon/node/common/requests/request.hpp"
@@ -28,14 +28,18 @@ class reply_encoder {
   ~reply_encoder() = default;
 };
 
-/// Describes a batch of replies, with the places and the memory that it returns.
-struct answered {
+/// Describes the replies that cross to the connection's loop together. It owns their part of the budget, which the
+/// connection takes over with the bytes. A reply that keeps other memory alive, such as a value on its way from the
+/// disk, can carry that memory's reservation here too.
+struct reply_batch {
+  reservation memory;
+  // These return to admission_control.
   std::size_t requests = 0;
-  std::size_t request_bytes = 0; ///< memory that the requests took
-  std::size_t lasting = 0;       ///< places of calls that last
-  std::size_t dropped = 0;       ///< answers that wire::reply_dropped replaced
-  std::size_t bytes = 0;         ///< the size of the replies
-  coro::time_point made_at{};    ///< when the oldest one was made
+  std::size_t request_bytes = 0;
+  std::size_t long_calls = 0;
+
+  std::size_t dropped = 0;    ///< answers that wire::reply_dropped replaced
+  coro::time_point made_at{}; ///< when the oldest reply was made
   trace_list traces{};
 };
 
@@ -43,23 +47,23 @@ struct answered {
 /// connection's loop as one batch. The buffers are swapped, so in steady state nothing is copied or allocated.
 class reply_outbox final : public node::reply_sink {
  public:
-  /// The slot of calls that last. Protocols never give it to a request.
-  static constexpr std::uint32_t lasting_slot = UINT32_MAX;
+  /// The slot of long calls. Protocols never give it to a request.
+  static constexpr std::uint32_t long_call_slot = UINT32_MAX;
 
   explicit reply_outbox(const session_context& s)
       : session_(s) {}
 
   // --- on either loop ---
   [[nodiscard]] const session_context& session() const { return session_; }
-  [[nodiscard]] reply_account& account() { return replies_; }
+  [[nodiscard]] reply_backpressure& backpressure() { return backpressure_; }
   /// The client has left: no more answers are encoded.
   void client_gone() { gone_ = true; }
 
   // --- on the connection's loop ---
   void encode_with(reply_encoder& e) { encoder_ = &e; }
-  /// Appends the replies that arrived. Only connection_events::replies_came() may call it. So a connection that has
+  /// Appends the replies that arrived. Only connection_events::replies_arrived() may call it. So a connection that has
   /// taken all its replies may be destroyed at once: no flush() uses it afterwards.
-  [[nodiscard]] answered take(wire::byte_buffer& out);
+  [[nodiscard]] reply_batch take(wire::byte_buffer& out);
 
   // --- on the group's loop ---
   /// Answers a service::call(). `encode` appends the answer, unless the client has left.
@@ -72,17 +76,17 @@ class reply_outbox final : public node::reply_sink {
   }
   /// Sends the client a message that answers no request.
   template <class Encode>
-  void say(node::keyspace& space, Encode encode) {
+  void push(node::keyspace& space, Encode encode) {
     if (!gone_) encode(staged_);
     space.flush_later(*this);
   }
   /// Whether a call may get so many bytes of events. It has `unsent` bytes, and its client takes `window` at once.
-  [[nodiscard]] bool has_room_for_events(std::size_t bytes, std::size_t unsent, std::size_t window) const {
-    return replies_.has_room_for_events(staged_.size(), bytes, unsent, window);
+  [[nodiscard]] bool admits_events(std::size_t bytes, std::size_t unsent, std::size_t window) const {
+    return backpressure_.admits_events(staged_.size(), bytes, unsent, window);
   }
-  /// Returns a held place.
-  void release(node::keyspace& space, const node::reply_to& place) {
-    reply(space, place, [](wire::byte_buffer&) {});
+  /// Ends a request or a long call without a reply.
+  void release(node::keyspace& space, const node::reply_to& to) {
+    reply(space, to, [](wire::byte_buffer&) {});
   }
   void wrote(const node::reply_to& to, const kv::result<kv::reply>& r) override;
   void ranged(const node::reply_to& to, const kv::result<kv::range_reply>& r) override;
@@ -90,9 +94,9 @@ class reply_outbox final : public node::reply_sink {
   void flush() override;
   [[nodiscard]] bool has_room(const node::reply_to& to) const override;
   [[nodiscard]] bool has_spare_room(const node::reply_to& to, std::size_t bytes) const override;
-  [[nodiscard]] bool can_reserve(std::size_t bytes) const override { return replies_.can_reserve(bytes); }
-  void reserve(const node::reply_to& to) override { replies_.reserve(to.reserved); }
-  void unreserve(const node::reply_to& to) override { replies_.unreserve(to.reserved); }
+  [[nodiscard]] bool can_reserve(std::size_t bytes) const override { return backpressure_.admits_estimate(bytes); }
+  void reserve(const node::reply_to& to) override { backpressure_.add_estimate(to.reserved); }
+  void unreserve(const node::reply_to& to) override { backpressure_.remove_estimate(to.reserved); }
   [[nodiscard]] bool gone(const node::reply_to&) const override { return gone_; }
 
  private:
@@ -102,19 +106,19 @@ class reply_outbox final : public node::reply_sink {
 
   // Either loop.
   const session_context& session_;
-  reply_account replies_{session_.memory.replies, session_.options.queue_bytes_max / 2};
+  reply_backpressure backpressure_{session_.budget};
   std::atomic<bool> gone_{false};
 
   // The group's loop.
   reply_encoder* encoder_ = nullptr;
   wire::byte_buffer staged_{idle_buffer_bytes};
-  answered staged_answers_;
+  reply_batch staged_batch_;
   request_log log_{session_};
 
   // Between the loops.
   std::mutex mutex_; ///< held for an append or a swap
   wire::byte_buffer flushed_{idle_buffer_bytes};
-  answered flushed_answers_;
+  reply_batch flushed_batch_{.memory = session_.budget.reply_bytes.reserve()};
   bool notified_ = false;
 };
 

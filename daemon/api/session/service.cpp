@@ -52,6 +52,7 @@ service::service(const session_resources& r, const session_options& o, connectio
     , arena_(chunk_bytes) {}
 
 void service::attach(protocol_events& protocol, reply_encoder& encoder) {
+  QUORUMD_INVARIANT(session_.protocol == nullptr, "a connection has one protocol");
   session_.protocol = &protocol;
   outbox_.encode_with(encoder);
 }
@@ -222,7 +223,7 @@ void service::keep_history(std::uint64_t id, const kv::command& c) {
 void service::list_answer(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by, const kv::command& c,
                           kv::reply outcome, const kv::paging& how) {
   const coro::time_point until = session_.loop.now() + session_.options.timeout_max;
-  admission_.admit_again();
+  admission_.admit_continuation();
   node::read_request& read = read_transaction(id, slot, {.deadline = until, .leader_by = until}, by, c);
   read.paging = how;
   read.outcome = std::make_shared<const kv::reply>(std::move(outcome));
@@ -231,7 +232,7 @@ void service::list_answer(std::uint64_t id, std::uint32_t slot, const node::cred
 void service::next_page(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by,
                         const client::range_read& r) {
   const coro::time_point until = session_.loop.now() + session_.options.timeout_max;
-  admission_.admit_again();
+  admission_.admit_continuation();
   node::reply_to to = answer(id, slot, range_bytes(r), by, {.key = r.request.key});
   to.continues = true;
   read_range(to, {.deadline = until, .leader_by = until}, by, r);
@@ -270,6 +271,7 @@ bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool 
 void service::submit() {
   const std::size_t batch = writes_.size() + reads_.size();
   if (batch == 0) return;
+  session_.loop.assert_here();
   const node::arrival came{.received = session_.read_at, .handed = session_.loop.now()};
   for (node::write_request& w : writes_) w.arrival = came;
   for (node::read_request& r : reads_) r.arrival = came;
@@ -289,7 +291,7 @@ void service::submit_writes() {
 node::reply_to service::answer(std::uint64_t id, std::uint32_t slot, std::size_t request_bytes,
                                const node::credentials_ref& by, const node::request_subject& about, bool is_write) {
   const std::size_t held = request_bytes + request_overhead;
-  budget_.charge(held);
+  admission_.add_request_bytes(held);
   request_trace& t = session_.neighbours.traces.take();
   static_cast<node::stage_timer&>(t) = node::stage_timer(session_.read_at);
   t.operation = about.operation;
@@ -301,10 +303,21 @@ node::reply_to service::answer(std::uint64_t id, std::uint32_t slot, std::size_t
   return {.sink = &outbox_, .slot = slot, .id = id, .held_bytes = static_cast<std::uint32_t>(held), .timer = &t};
 }
 
-answered service::take(wire::byte_buffer& out) {
-  const answered came = outbox_.take(out);
-  budget_.refund(came.request_bytes);
-  admission_.release(came);
+void service::reply_bytes_freed() {
+  unblock_replies();
+  session_.connection.capacity_freed();
+}
+
+void service::unblock_replies() {
+  if (!outbox_.backpressure().try_unblock()) return;
+  session_.node.room_returned();
+  session_.protocol->reply_capacity_freed();
+}
+
+reply_batch service::take(wire::byte_buffer& out) {
+  session_.loop.assert_here();
+  reply_batch came = outbox_.take(out);
+  admission_.answered(came);
   session_.neighbours.sketch.add(came.traces, session_.profile, came.made_at);
   session_.neighbours.traces.give_back(came.traces);
   return came;

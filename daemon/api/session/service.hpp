@@ -5,7 +5,6 @@
 #include "daemon/api/auth/early_writes.hpp"
 #include "daemon/api/session/access_control.hpp"
 #include "daemon/api/session/admission_control.hpp"
-#include "daemon/api/session/memory_budget.hpp"
 #include "daemon/api/session/reply_outbox.hpp"
 #include "daemon/api/session/session_context.hpp"
 #include "daemon/kv/command.hpp"
@@ -23,11 +22,14 @@
 
 namespace quorumd::api {
 
-/// Builds the group's requests for one client connection of any protocol, and passes those of each read on as one
-/// batch. It owns the connection's rights(), admission(), budget() and outbox(). Belongs to the connection's loop.
+/// A connection's way to its group, for every protocol. It validates and encodes requests, gathers those of one read,
+/// and passes them to the group's loop as one batch. Replies return in batches too.
 ///
-/// Every request that was passed on is answered exactly once, at its deadline at the latest. The service must exist
-/// until then.
+///     connection ─ protocol ─▶ access_control ─▶ admission_control ─▶ submit() ─▶ group
+///     connection ◀─ protocol ◀─ take() ◀─ reply_outbox ◀─ reply_backpressure ◀─── group
+///
+/// Every request that was passed on is answered exactly once, at its deadline at the latest. The group holds plain
+/// pointers to the outbox, so the service must exist until then. Belongs to the connection's loop.
 class service {
  public:
   struct time_limits {
@@ -37,6 +39,7 @@ class service {
 
   /// `client` is the client's address, for people.
   service(const session_resources& r, const session_options& o, connection_events& owner, std::string client);
+  ~service() { QUORUMD_INVARIANT(admission_.idle(), "a connection ends after its requests are answered"); }
   /// The protocol calls this before its first request.
   void attach(protocol_events& protocol, reply_encoder& encoder);
 
@@ -93,18 +96,24 @@ class service {
   void write_for_nobody(const node::credentials_ref& by, const kv::command& c);
   /// Passes the gathered requests to the group.
   void submit();
-  /// Appends the replies that arrived, and frees the places and the memory of their requests.
-  [[nodiscard]] answered take(wire::byte_buffer& out);
+  /// Appends the replies that arrived, and frees the slots and the memory of their requests.
+  [[nodiscard]] reply_batch take(wire::byte_buffer& out);
+
+  /// Call it after a reservation of `reply_bytes` has shrunk. It wakes the replies and the requests that waited.
+  void reply_bytes_freed();
+  /// Lets the group continue with replies that were refused, if they fit now.
+  void unblock_replies();
 
   [[nodiscard]] access_control& rights() { return rights_; }
   [[nodiscard]] admission_control& admission() { return admission_; }
-  [[nodiscard]] memory_budget& budget() { return budget_; }
+  [[nodiscard]] connection_budget& budget() const { return session_.budget; }
   [[nodiscard]] reply_outbox& outbox() { return outbox_; }
   [[nodiscard]] const session_options& options() const { return session_.options; }
   [[nodiscard]] const std::string& client() const { return session_.client; }
   [[nodiscard]] node::keyspace_host& node() const { return session_.node; }
   [[nodiscard]] coro::loop& loop() const { return session_.loop; }
-  [[nodiscard]] shared_memory& memory() const { return session_.memory; }
+  [[nodiscard]] shared_budget& shared() const { return session_.shared; }
+  [[nodiscard]] observer& watcher() const { return session_.watcher; }
   [[nodiscard]] client_profile& profile() const { return *session_.profile; }
   [[nodiscard]] session_metrics& metrics() const { return session_.measured; }
 
@@ -123,8 +132,7 @@ class service {
 
   session_context session_;
   reply_outbox outbox_{session_};
-  memory_budget budget_{session_, outbox_.account()};
-  admission_control admission_{session_, budget_, outbox_};
+  admission_control admission_{session_, outbox_};
   access_control rights_{session_, admission_, outbox_};
   chunk_arena arena_;
   std::vector<node::write_request> writes_;

@@ -3,8 +3,7 @@
 #include "coro/loop.hpp"
 #include "daemon/api/auth/guest_status.hpp"
 #include "daemon/api/auth/keyspace_pass.hpp"
-#include "daemon/api/budget/request_limiter.hpp"
-#include "daemon/api/budget/shared_memory.hpp"
+#include "daemon/api/budget/budget.hpp"
 #include "daemon/api/session/client_survey.hpp"
 #include "daemon/api/session/emulated.hpp"
 #include "daemon/api/session/session_metrics.hpp"
@@ -78,8 +77,8 @@ class protocol_events {
   /// The request was refused before the group got it.
   virtual void refuse(std::uint64_t id, node::request_errc why, std::string_view text) = 0;
   virtual void refuse(std::uint64_t id, const kv::error& why) = 0;
-  /// The group may make a reply that reply_outbox::has_room() denied.
-  virtual void reply_room_came() = 0;
+  /// The group may now make a reply that reply_backpressure refused.
+  virtual void reply_capacity_freed() = 0;
 
  protected:
   ~protocol_events() = default;
@@ -89,9 +88,9 @@ class protocol_events {
 class connection_events {
  public:
   /// Replies have arrived. The connection must call service::take() at once.
-  virtual void replies_came() = 0;
-  /// The connection's requests or replies take less memory than before.
-  virtual void room_came() = 0;
+  virtual void replies_arrived() = 0;
+  /// The connection's requests or replies take less of its budget than before.
+  virtual void capacity_freed() = 0;
 
  protected:
   ~connection_events() = default;
@@ -101,13 +100,12 @@ class connection_events {
 struct session_resources {
   coro::loop& loop; ///< the connection's loop
   node::keyspace_host& node;
-  request_limiter& limiter;
-  shared_memory& memory;
+  shared_budget& shared; ///< the member's, or the tenant's
   session_metrics& measured;
   loop_clients& neighbours; ///< the connections of that loop
   observer& watcher;
   std::shared_ptr<client_profile> profile;
-  std::shared_ptr<keyspace_pass> pass{}; ///< it owns the three parts of a keyspace other than `default`
+  std::shared_ptr<keyspace_pass> pass{}; ///< for a tenant, it owns `node` and `shared`
 };
 
 /// The parts of one `service` share this.
@@ -121,6 +119,7 @@ struct session_context : session_resources {
   // Either loop.
   const session_options options;
   const std::string client; ///< its address, for people
+  mutable connection_budget budget{shared, options.inflight_max, options.queue_bytes_max};
   guest_status guest{node.auth(), options.admin.has_value() || options.only_watched};
 
   // The connection's loop.

@@ -85,7 +85,7 @@ void group_router::ask(const client::keyspace_request& r, const credentials_ref&
                        keyspaces_receiver done) {
   keyspace& first = context_.root;
   if (first.is_witness()) return done(refused("this member is a witness, and knows no keyspaces: ask another member"));
-  if (is_unproven(first.store(), by)) return done(refused(only_for_operators));
+  if (is_unproven(first.store(), by)) return done(only_for_operators<keyspaces_answer>());
   if (const char* const action = audited_as(r.action))
     done = [&first, by, action, name = r.name, next = std::move(done)](const keyspaces_answer& a) {
       first.accounts().guard().audit(

@@ -46,7 +46,7 @@ std::string stuck_time(const ledger::book& book, std::uint64_t calendar_ms) {
   const auto is_earlier = [&](std::uint64_t ms) { return ms + ledger::setback_ms < book.time_ms(); };
   if (book.in_force()->level >= ledger::quota_level || !is_earlier(calendar_ms) || !is_earlier(book.time_by_clocks()))
     return {};
-  return std::string(client::time_is_ahead) + " by " + std::to_string((book.time_ms() - calendar_ms) / 1000) +
+  return "the cluster's time is ahead by " + std::to_string((book.time_ms() - calendar_ms) / 1000) +
          " s, because clocks were wrong. Leases, sessions and the timetable wait for that long. Any new charter sets "
          "the time back: a quorum approves the output of 'quorumd charter next'";
 }
@@ -278,13 +278,20 @@ std::string hotstuff_cluster::waits() const {
     return "this member waits for a snapshot. The others admit it once a quorum has approved its charter";
   if (!is_named_in(in_force())) return "the charter in force does not name this member";
   const auto delay = driver_.book().delayed();
-  std::string stuck = stuck_time(driver_.book(), context_.calendar_ms());
-  if (!delay || (!delay->of_charter && !stuck.empty())) return stuck;
+  if (is_time_ahead()) return stuck_time(driver_.book(), context_.calendar_ms());
+  if (!delay) return {};
   std::vector<std::string> names;
   for (const node_id id : delay->silent)
     if (in_force().find(id) != nullptr) names.push_back(driver_.name_of(id));
   return std::string(delay->of_charter ? "the approved charter" : "the timetable's next row") +
          " waits for a quorum of its weights. These members are away, or their clocks are behind: " + joined(names);
+}
+
+/// A repair or a delayed charter matters more.
+bool hotstuff_cluster::is_time_ahead() const {
+  if (driver_.core() == nullptr || snapshots_.repair().is_active()) return false;
+  const auto delay = driver_.book().delayed();
+  return (!delay || !delay->of_charter) && !stuck_time(driver_.book(), context_.calendar_ms()).empty();
 }
 
 std::string hotstuff_cluster::approval_of(node_id id) const {
@@ -296,8 +303,10 @@ std::string hotstuff_cluster::approval_of(node_id id) const {
 client::hotstuff_report hotstuff_cluster::report() const {
   const ledger::charter& c = in_force();
   const hotstuff::core* const core = driver_.core();
-  client::hotstuff_report r{
-      .serial = c.serial, .charter = hex_of_bytes(context_.options.keys->hash(ledger::encode(c))), .waits = waits()};
+  client::hotstuff_report r{.serial = c.serial,
+                            .charter = hex_of_bytes(context_.options.keys->hash(ledger::encode(c))),
+                            .waits = waits(),
+                            .is_time_ahead = is_time_ahead()};
   for (const hotstuff::seat& s :
        core != nullptr ? core->members().seats : c.seats_in(c.slot_at(context_.calendar_ms()))) {
     r.seats.push_back({.id = s.id,

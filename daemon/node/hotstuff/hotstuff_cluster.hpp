@@ -68,6 +68,7 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] client::charter_reply charter_now() const;
   [[nodiscard]] std::string objection_to_approval(std::span<const std::byte> encoded) const;
   /// The hash of the charter that the member approves; empty if there is none.
+  [[nodiscard]] bool is_time_ahead() const;
   [[nodiscard]] std::string approval_of(node_id id) const;
   [[nodiscard]] bool is_named_in(const ledger::charter& c) const;
   void measure();

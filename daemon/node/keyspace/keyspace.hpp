@@ -75,6 +75,7 @@ class keyspace final : public request_queue, private request_entry {
   [[nodiscard]] schedule& turns() { return schedule_; }
 
   // --- for clients ---
+  void assert_here() const { context_.loop.assert_here(); }
   [[nodiscard]] coro::time_point now() const { return context_.loop.now(); }
   [[nodiscard]] const kv::store& store() const { return state_.store(); }
   [[nodiscard]] watches& watching() { return watches_; }

@@ -294,6 +294,7 @@ struct Hotstuff {
   countsUsage @10 :Bool;
   unownedBytes @11 :UInt64;  # the keys that count for no member
   stalledMs @12 :UInt64;  # how long its writes have not committed; 0: they do
+  isTimeAhead @13 :Bool;  # `waits` says that wrong clocks have left the log's time in the future
 }
 
 struct SignedText {
@@ -593,6 +594,7 @@ struct Error {
   text @1 :Text;
   leader @2 :Text;
   store @3 :Shared.StoreError;
+  detail @4 :UInt8;  # see client::error_detail; 0: none, or an earlier version
 }
 
 struct Reply {

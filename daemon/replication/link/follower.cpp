@@ -96,7 +96,7 @@ coro::task<void> follower::run() {
       const unsigned doublings = failed->is_of_write ? std::min(refused_writes_++, pause_doublings_max) : 0;
       begins_anew_ = begins_anew_ || failed->is_of_write;
       next_check_ = std::max(next_check_, checked_at_ + check_every_ * (1 << doublings));
-      co_await bear(std::move(*failed));
+      co_await handle_failure(std::move(*failed));
     }
     co_await loop_.timers().sleep_until(next_check_);
   }
@@ -107,7 +107,7 @@ void follower::forget() {
   transfer_.reset();
 }
 
-coro::task<void> follower::bear(trouble t) {
+coro::task<void> follower::handle_failure(trouble t) {
   const cluster_end* const home = is_read_ ? &centre_ : &own_;
   if (t.silent != home) forget(); // otherwise the mark is as it was, and the pages that have crossed the line count
   if (copy_.take_written()) rule_.wrote();

@@ -39,7 +39,7 @@ class follower {
   };
 
   [[nodiscard]] coro::task<void> run();
-  [[nodiscard]] coro::task<void> bear(trouble t);
+  [[nodiscard]] coro::task<void> handle_failure(trouble t);
   [[nodiscard]] coro::task<void> deliver(client::site_row report);
   void forget();
   void tell();

@@ -1,5 +1,4 @@
 #include "daemon/api/auth/keyspace_route.hpp"
-#include "daemon/api/budget/tenant_shares.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 
 #include <doctest/doctest.h>
@@ -76,65 +75,6 @@ TEST_CASE("any number of routes fits into a status") {
   row.routes = node::route_table(many).report();
   CHECK(row.routes->partial);
   CHECK(client::decode_status(client::encode_status(row)).value() == row);
-}
-
-TEST_CASE("a keyspace gets at most a quarter of the node's limits, and only what the node has left") {
-  request_limiter requests(8);
-  shared_memory memory(1000, 4000);
-  tenant_shares shares({.connections_max = 8, .requests_max = 8, .queues_bytes_max = 1000, .watches_bytes_max = 4000},
-                       requests, memory);
-  const kv::keyspace_id blue(2);
-  tenant_shares::share* const one = shares.enter(blue, {.connections_max = 100});
-  REQUIRE(one != nullptr);
-  CHECK(shares.enter(blue, {}) == one);
-  CHECK(shares.enter(blue, {.connections_max = 100}) == nullptr);
-  CHECK(shares.enter(kv::keyspace_id(3), {}) != nullptr);
-
-  CHECK(one->limiter.enter());
-  CHECK(one->limiter.enter());
-  CHECK_FALSE(one->limiter.enter());
-  CHECK(requests.count() == 2);
-  one->limiter.leave(2);
-  CHECK(requests.count() == 0);
-
-  one->memory.watches.take(400);
-  CHECK(one->memory.watches.left() == 600);
-  memory.watches.take(3500);
-  CHECK(one->memory.watches.left() == 100);
-  shares.resize(*one, {.watches_bytes_max = 450});
-  CHECK(one->memory.watches.left() == 50);
-  one->memory.watches.give(400);
-  CHECK(memory.watches.held() == 3500);
-
-  shares.leave(blue);
-  CHECK(shares.enter(blue, {}) == one);
-}
-
-TEST_CASE("keyspaces at their bounds leave capacity to the next one, and an eighth to default") {
-  constexpr std::size_t all = 8000;
-  request_limiter requests(all);
-  shared_memory memory(all, all);
-  tenant_shares shares({.connections_max = all, .requests_max = all, .queues_bytes_max = all, .watches_bytes_max = all},
-                       requests, memory);
-  std::size_t connections = 0;
-  for (std::uint32_t n = 1; n <= 100; ++n) {
-    tenant_shares::share* const one = shares.enter(kv::keyspace_id(n), {});
-    if (n > 10 && one == nullptr) continue;
-    REQUIRE(one != nullptr);
-    while (shares.enter(kv::keyspace_id(n), {}) != nullptr) {
-    }
-    while (one->limiter.enter()) {
-    }
-    one->memory.watches.take(one->memory.watches.left());
-    connections += one->connections;
-    CHECK(one->limiter.count() == one->connections);
-    CHECK(one->memory.watches.held() == one->connections);
-    if (n == 1) CHECK(one->connections == all / 4);
-    if (n == 5) CHECK(one->connections > all / 20);
-  }
-  CHECK(connections == all / 8 * 7);
-  CHECK(memory.watches.left() == all / 8);
-  CHECK(requests.enter());
 }
 
 } // namespace quorumd::api

@@ -151,7 +151,7 @@ TEST_CASE("the watches of a key") {
   node_rig rig(with(2));
   REQUIRE(served(rig.call(client::health_request{})));
   const auto watched = [&](std::string_view key) {
-    const auto r = rig.call(client::watchers_request{key});
+    const auto r = rig.call(client::watchers_request{std::string(key)});
     REQUIRE(r.has_value());
     std::string out;
     for (const kv::watched_range& w : std::get<client::watchers_reply>(r->reply.body).ranges) {

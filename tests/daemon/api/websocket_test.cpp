@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-using quorumd::api::websocket;
+using quorumd::api::etcd::websocket;
 
 namespace {
 

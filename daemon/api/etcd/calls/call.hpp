@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/api/etcd/calls/json_call.hpp"
 #include "daemon/api/etcd/calls/long_call.hpp"
 #include "daemon/api/etcd/calls/methods.hpp"
 #include "daemon/api/session/service.hpp"
@@ -43,24 +44,22 @@ enum class call_stage : std::uint8_t {
   ended,   ///< refused or failed; further bytes are ignored
 };
 
-/// The pool that counts a call's own memory.
-enum class call_charge : std::uint8_t {
-  none,
-  request, ///< the connection has very many calls
-  lasting, ///< the call may last, and counts as a watch
-};
-
 /// A call that is not closed yet. Each group of fields names the class that maintains it.
 struct call {
   call_head head;
   call_stage stage = call_stage::opened;
   std::shared_ptr<long_call> handler; ///< only for a long call that has started
 
+  // open_calls
+  message_sink* sink = nullptr;
+  std::unique_ptr<json_call> json; ///< null: the call is in gRPC. Otherwise it is the sink
+
   // call_table
   std::int32_t id = 0;
   coro::time_point began;
-  std::string body; ///< messages that were not taken yet
-  call_charge charge = call_charge::none;
+  std::string body;   ///< messages that were not taken yet
+  reservation memory; ///< for the call itself, if it may last or its connection has very many
+  bool may_last = false;
 
   // call_intake
   coro::time_point since; ///< when the call began, or when the last bytes of a call with many messages came
@@ -72,8 +71,8 @@ struct call {
 
   [[nodiscard]] bool ended() const { return stage == call_stage::ended; }
   /// Whether it is a call that may last, and has not failed.
-  [[nodiscard]] bool lasts() const { return charge == call_charge::lasting && !ended(); }
-  [[nodiscard]] bool holds_place() const { return handler && handler->holds_place(); }
+  [[nodiscard]] bool lasts() const { return may_last && !ended(); }
+  [[nodiscard]] bool holds_slot() const { return handler && handler->holds_slot(); }
   /// Whether it is a stream that the client has ended, and all its messages have their answers.
   [[nodiscard]] bool is_drained() const { return whole && body.empty() && handler && handler->has_answered_all(); }
 };

@@ -45,11 +45,12 @@ void call_intake::end_trial(call& c, bool is_too_large) {
   calls_.drop_body(c);
 }
 
-std::vector<std::int32_t> call_intake::late(coro::time_point now, coro::duration patience) const {
+std::vector<std::int32_t> call_intake::late(coro::time_point now, coro::duration timeout) const {
   std::vector<std::int32_t> all;
   for (const auto& [id, c] : calls_) {
     const bool incomplete = !c.whole && (c.stage == call_stage::opened || !c.body.empty());
-    if (incomplete && !c.queued && now - c.since >= patience) all.push_back(id);
+    const bool is_text_late = c.json && c.json->is_within_object() && now - c.json->last_text_at() >= timeout;
+    if (is_text_late || (incomplete && !c.queued && now - c.since >= timeout)) all.push_back(id);
   }
   return all;
 }
@@ -77,7 +78,7 @@ void call_intake::refuse_waiting(const grpc_status& s) {
     call* const c = calls_.find(id);
     if (c == nullptr) continue;
     c->queued = false;
-    if (!c->holds_place() && !c->ended()) output_.finish(id, s);
+    if (!c->holds_slot() && !c->ended()) output_.finish(id, s);
   }
 }
 
@@ -95,7 +96,7 @@ bool call_intake::start(call& c) {
 std::optional<grpc_status> call_intake::admit(call& c) {
   const call_head& head = c.head;
   if (service_.options().only_health && head.what != method::health_check && head.what != method::status) {
-    output_.transport().no_place();
+    service_.watcher().too_many(service_.client());
     return grpc_status{grpc_code::unavailable, std::string("etcdserver: ") + too_many_clients};
   }
   if (head.is_misdirected) return grpc_status{grpc_code::failed_precondition, misdirected_request};
@@ -127,11 +128,11 @@ void call_intake::take_only_message(call& c) {
   dispatch({context_, c, message});
 }
 
-/// Takes complete messages while there is room for their requests.
+/// Takes complete messages while the budget allows their requests.
 void call_intake::take_stream(call& c, bool in_turn) {
   if (c.queued) return;
   if (c.stage == call_stage::opened) {
-    if (service_.admission().awaits_its_standing()) return wait(c);
+    if (service_.admission().awaits_authorization()) return wait(c);
     if (start(c)) c.handler = c.head.what == method::watch ? open_watch(context_, c) : open_keep_alive(context_, c);
   }
   std::string_view rest = c.body;

@@ -17,8 +17,8 @@
 
 namespace quorumd::api::etcd {
 
-/// Cuts the bytes of calls into messages, and passes each to its service (services.hpp). While the client has no room
-/// for more requests, calls wait here in their order. Belongs to the connection's loop.
+/// Cuts the bytes of calls into messages, and passes each to its service (services.hpp). While the client's budget
+/// allows no more requests, calls wait here in their order. Belongs to the connection's loop.
 class call_intake {
  public:
   call_intake(service& s, call_table& calls, call_output& output, event_encoder& events)
@@ -35,21 +35,21 @@ class call_intake {
   /// Frees the messages that were passed on.
   void end_of_read() { arena_.Reset(); }
   /// The calls whose request is incomplete and has not continued for so long.
-  [[nodiscard]] std::vector<std::int32_t> late(coro::time_point now, coro::duration patience) const;
+  [[nodiscard]] std::vector<std::int32_t> late(coro::time_point now, coro::duration timeout) const;
 
   [[nodiscard]] bool has_waiting() const { return !waiting_.empty(); }
-  /// Continues waiting calls while there is room.
+  /// Continues waiting calls while the budget allows it.
   void take_waiting();
-  /// Empties the queue, and ends those of its calls that hold no place.
+  /// Empties the queue, and ends those of its calls that hold no slot.
   void refuse_waiting(const grpc_status& s);
   /// Empties the queue, because the client has left.
   void forget_waiting() { waiting_.clear(); }
 
  private:
-  /// Whether there is memory and a place for one more request.
+  /// Whether there is memory and a slot for one more request.
   [[nodiscard]] bool may_take() const {
-    return service_.budget().may_ask() && service_.admission().has_place() &&
-           !service_.admission().awaits_its_standing();
+    return service_.admission().has_memory() && service_.admission().has_slot() &&
+           !service_.admission().awaits_authorization();
   }
   void wait(call& c);
   /// False: the call was refused.

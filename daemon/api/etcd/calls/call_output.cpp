@@ -9,24 +9,27 @@ call_output::~call_output() {
   for (auto& [id, c] : calls_) count_end(c, grpc_code::canceled);
 }
 
-void call_output::answer(std::int32_t id, std::span<const std::byte> message) {
-  count_sent(id);
+void call_output::send(std::int32_t id, std::span<const std::byte> message) {
+  const call* const c = calls_.find(id);
+  if (c == nullptr) return;
+  ++counts_of(*c).sent;
   service_.metrics().calls.sent_bytes += message.size();
-  to_.answer(id, message);
+  c->sink->send(id, message);
 }
 
-void call_output::add(std::int32_t id, std::span<const std::byte> piece) {
-  add_again(id, piece, 0);
-}
-
-void call_output::add_again(std::int32_t id, std::span<const std::byte> piece, std::size_t repeated) {
+void call_output::send_piece(std::int32_t id, std::span<const std::byte> piece, std::size_t repeated) {
+  QUORUMD_INVARIANT(repeated <= piece.size(), "only bytes of the piece are repeated");
+  const call* const c = calls_.find(id);
+  if (c == nullptr) return;
   service_.metrics().calls.sent_bytes += piece.size() - repeated;
-  to_.add(id, piece);
+  c->sink->send_piece(id, piece);
 }
 
 void call_output::end(std::int32_t id, const grpc_status& s) {
-  if (call* const c = calls_.find(id)) count_end(*c, s.code);
-  to_.end(id, s);
+  call* const c = calls_.find(id);
+  if (c == nullptr) return;
+  count_end(*c, s.code);
+  c->sink->end(id, s);
 }
 
 void call_output::finish(std::int32_t id, const grpc_status& s) {
@@ -35,11 +38,16 @@ void call_output::finish(std::int32_t id, const grpc_status& s) {
 }
 
 void call_output::cut_off(std::int32_t id, const grpc_status& s) {
-  if (call* const c = calls_.find(id)) {
-    c->stage = call_stage::ended;
-    count_end(*c, s.code);
-  }
-  to_.cut_off(id, s);
+  call* const c = calls_.find(id);
+  if (c == nullptr) return;
+  c->stage = call_stage::ended;
+  count_end(*c, s.code);
+  c->sink->cut_off(id, s);
+}
+
+bool call_output::take_back(std::int32_t id) {
+  const call* const c = calls_.find(id);
+  return c != nullptr && c->sink->take_back(id);
 }
 
 void call_output::count_start(call& c) {

@@ -11,7 +11,7 @@
 
 namespace quorumd::api::etcd {
 
-/// Passes messages and ends of calls to the connection, and counts them for metrics. It takes ids, because a call may
+/// Passes messages and ends of calls to their sinks, and counts them for metrics. It takes ids, because a call may
 /// be closed before its answer comes. Belongs to the connection's loop.
 class call_output {
  public:
@@ -24,22 +24,22 @@ class call_output {
   call_output(const call_output&) = delete;
   call_output& operator=(const call_output&) = delete;
 
-  /// Send no message and no end through it, because they would not be counted.
   [[nodiscard]] carrier& transport() const { return to_; }
 
-  // See carrier.
-  void answer(std::int32_t id, std::span<const std::byte> message);
-  void add(std::int32_t id, std::span<const std::byte> piece);
+  // See message_sink. They do nothing for a closed call.
+  void send(std::int32_t id, std::span<const std::byte> message);
+  /// The first `repeated` bytes were counted before take_back().
+  void send_piece(std::int32_t id, std::span<const std::byte> piece, std::size_t repeated = 0);
   void end(std::int32_t id, const grpc_status& s);
   void cut_off(std::int32_t id, const grpc_status& s);
-  /// As add(), but the first `repeated` bytes were counted before take_back().
-  void add_again(std::int32_t id, std::span<const std::byte> piece, std::size_t repeated);
+  [[nodiscard]] bool take_back(std::int32_t id);
+
   /// Ends the call, and ignores the rest of its request.
   void finish(std::int32_t id, const grpc_status& s);
 
   void count_start(call& c);
   void count_received(const call& c) { ++counts_of(c).received; }
-  /// Counts a message. Only one that add() sends needs this call.
+  /// Counts a message. Only one that send_piece() sends needs this call.
   void count_sent(std::int32_t id);
   /// Only the first end of a started call counts.
   void count_end(call& c, grpc_code code);

@@ -55,7 +55,7 @@ coro::task<bool> call_steps::answered(google::protobuf::MessageLite& into) {
   co_return !over();
 }
 
-coro::task<bool> call_steps::room(std::size_t unsent_max) {
+coro::task<bool> call_steps::drained(std::size_t unsent_max) {
   while (unsent_ > unsent_max && !over()) co_await changed_.wait();
   co_return !over();
 }
@@ -66,30 +66,30 @@ coro::task<bool> call_steps::pause(coro::duration so_long) {
   co_return !over();
 }
 
-void call_steps::say(const google::protobuf::MessageLite& m) {
+void call_steps::send(const google::protobuf::MessageLite& m) {
   std::string bytes(prefix_bytes + m.ByteSizeLong(), '\0');
   write_prefix(reinterpret_cast<std::byte*>(bytes.data()), bytes.size() - prefix_bytes);
   m.SerializeToArray(bytes.data() + prefix_bytes, static_cast<int>(bytes.size() - prefix_bytes));
   unsent_ += bytes.size();
-  output_.answer(id_, std::as_bytes(std::span(bytes)));
-  output_.transport().said();
+  output_.send(id_, std::as_bytes(std::span(bytes)));
+  output_.transport().flush();
 }
 
 void call_steps::finish(const google::protobuf::MessageLite& m) {
-  say(m);
+  send(m);
   finish();
 }
 
 void call_steps::add(std::span<const std::byte> piece) {
   if (!std::exchange(has_pieces_, true)) output_.count_sent(id_);
   unsent_ += piece.size();
-  output_.add(id_, piece);
-  output_.transport().said();
+  output_.send_piece(id_, piece);
+  output_.transport().flush();
 }
 
 void call_steps::finish() {
   output_.end(id_, {});
-  output_.transport().said();
+  output_.transport().flush();
 }
 
 void call_steps::fail(const grpc_status& s) {
@@ -100,7 +100,7 @@ void call_steps::fail(const grpc_status& s) {
 void call_steps::send_failure() {
   if (!failed_ || cancelled_) return;
   has_pieces_ ? output_.cut_off(id_, *failed_) : output_.end(id_, *failed_);
-  output_.transport().said();
+  output_.transport().flush();
 }
 
 void call_steps::take_answer(std::string_view bytes) {
@@ -108,7 +108,7 @@ void call_steps::take_answer(std::string_view bytes) {
   wake();
 }
 
-void call_steps::left(std::size_t bytes) {
+void call_steps::sent(std::size_t bytes) {
   unsent_ -= std::min(bytes, unsent_);
   wake();
 }

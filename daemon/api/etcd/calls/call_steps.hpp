@@ -45,14 +45,14 @@ class call_steps {
   /// The answer of the last step, with its prefix. The caller may move it.
   [[nodiscard]] std::string& answer() { return *answer_; }
   /// Waits until at most so many bytes of this call's messages are unsent.
-  [[nodiscard]] coro::task<bool> room(std::size_t unsent_max = 0);
+  [[nodiscard]] coro::task<bool> drained(std::size_t unsent_max = 0);
   /// Waits at least so long, until the next wake().
   [[nodiscard]] coro::task<bool> pause(coro::duration so_long);
   /// Waits for wake(), an answer, or the end of the call.
   [[nodiscard]] coro::task<void> woken() { return changed_.wait(); }
 
   /// Sends the client a message.
-  void say(const google::protobuf::MessageLite& m);
+  void send(const google::protobuf::MessageLite& m);
   /// Sends the last message, and ends the call.
   void finish(const google::protobuf::MessageLite& m);
   /// Sends a piece of the call's only message. finish() follows the last one.
@@ -65,7 +65,7 @@ class call_steps {
 
   // For the code around the coroutine.
   void take_answer(std::string_view bytes);
-  void left(std::size_t bytes);
+  void sent(std::size_t bytes);
   void cancel();
   void wake() { changed_.set(); }
 

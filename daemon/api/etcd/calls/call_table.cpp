@@ -19,11 +19,6 @@ constexpr std::size_t guests_calls_uncharged = 100;
 
 } // namespace
 
-call_table::~call_table() {
-  for (auto& [id, c] : calls_) charge(c, call_charge::none);
-  service_.memory().requests.give(body_bytes_);
-}
-
 call& call_table::open(std::int32_t id) {
   auto spare = spare_.take();
   if (spare) spare->key() = id;
@@ -37,8 +32,8 @@ call& call_table::open(std::int32_t id) {
 std::optional<grpc_status> call_table::admit(call& c) {
   const std::size_t uncharged = service_.rights().guest().is_guest() ? guests_calls_uncharged : calls_uncharged;
   if (calls_.size() - lasting_ <= uncharged) return std::nullopt;
-  charge(c, call_charge::request);
-  if (service_.budget().left_in(service_.memory().requests) == 0) return no_room_for_request();
+  c.memory = service_.shared().request_bytes.reserve(call_bytes);
+  if (service_.admission().available_in(service_.shared().request_bytes) == 0) return no_memory_for_request();
   return std::nullopt;
 }
 
@@ -50,30 +45,19 @@ std::optional<grpc_status> call_table::admit_lasting(call& c) {
                        "etcdserver: this connection has " + std::to_string(lasting_) +
                            " watches and other long calls, as many as limits.streams_per_connection_max "
                            "allows; use another connection for more"};
-  if (service_.rights().guest().is_guest() && service_.budget().left_in(service_.memory().watches) < call_bytes)
-    return no_room_for_guests();
-  charge(c, call_charge::lasting);
+  if (service_.rights().guest().is_guest() &&
+      service_.admission().available_in(service_.shared().watch_bytes) < call_bytes)
+    return no_memory_for_guests();
+  QUORUMD_INVARIANT(!c.may_last, "a call starts once");
+  c.memory = service_.shared().watch_bytes.reserve(call_bytes);
+  c.may_last = true;
+  ++lasting_;
   return std::nullopt;
-}
-
-void call_table::charge(call& c, call_charge to) {
-  shared_memory& memory = service_.memory();
-  const call_charge from = std::exchange(c.charge, to);
-  if (from == call_charge::request) memory.requests.give(call_bytes);
-  if (from == call_charge::lasting) {
-    memory.watches.give(call_bytes);
-    --lasting_;
-  }
-  if (to == call_charge::request) memory.requests.take(call_bytes);
-  if (to == call_charge::lasting) {
-    memory.watches.take(call_bytes);
-    ++lasting_;
-  }
 }
 
 void call_table::close(call& c) {
   drop_body(c);
-  charge(c, call_charge::none);
+  if (c.may_last) --lasting_;
   auto node = calls_.extract(c.id);
   std::string body = std::move(node.mapped().body);
   node.mapped() = {};
@@ -90,21 +74,20 @@ std::optional<grpc_status> call_table::append(call& c, std::span<const std::byte
                                                           std::to_string(most - prefix_bytes) + ")"};
   }
   // Incomplete requests have a limit for each client, and one for all clients.
-  if (body_bytes_ + bytes.size() > service_.options().queue_bytes_max / 2 + most ||
-      !service_.budget().has_room_for(bytes.size(), body_bytes_)) {
+  if (bodies_.amount() + bytes.size() > service_.options().queue_bytes_max / 2 + most ||
+      !service_.admission().may_buffer(bytes.size(), bodies_.amount())) {
     drop_body(c);
-    return no_room_for_request();
+    return no_memory_for_request();
   }
   c.body.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-  body_bytes_ += bytes.size();
-  service_.memory().requests.take(bytes.size());
+  bodies_.grow(bytes.size());
   return std::nullopt;
 }
 
 void call_table::consume(call& c, std::size_t bytes) {
+  if (bytes == 0) return;
   c.body.erase(0, bytes);
-  body_bytes_ -= bytes;
-  service_.memory().requests.give(bytes);
+  bodies_.shrink(bytes);
 }
 
 } // namespace quorumd::api::etcd

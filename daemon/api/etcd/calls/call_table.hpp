@@ -19,9 +19,6 @@ class call_table {
  public:
   explicit call_table(service& s)
       : service_(s) {}
-  ~call_table();
-  call_table(const call_table&) = delete;
-  call_table& operator=(const call_table&) = delete;
 
   /// The call stays at its address until close().
   [[nodiscard]] call& open(std::int32_t id);
@@ -52,13 +49,11 @@ class call_table {
   [[nodiscard]] auto end() const { return calls_.end(); }
 
  private:
-  void charge(call& c, call_charge to);
-
   service& service_;
   std::map<std::int32_t, call> calls_;
   spare_list<std::map<std::int32_t, call>::node_type> spare_; ///< nodes of closed calls, to be used again
-  std::size_t body_bytes_ = 0;                                ///< the size of all bodies
-  std::size_t lasting_ = 0;                                   ///< number of calls that may last
+  reservation bodies_{service_.shared().request_bytes};
+  std::size_t lasting_ = 0; ///< number of calls that may last
 };
 
 } // namespace quorumd::api::etcd

@@ -1,177 +1,77 @@
 #include "daemon/api/etcd/calls/json_call.hpp"
 
+#include "daemon/api/etcd/calls/call.hpp"
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
-#include "daemon/api/etcd/encoding/json_enumerators.hpp"
-
-#include <boost/beast/http/status.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
-#include <google/protobuf/descriptor.h>
-#include <google/protobuf/util/json_util.h>
-#include <google/protobuf/util/type_resolver.h>
-#include <google/protobuf/util/type_resolver_util.h>
-
-#include <memory>
 
 namespace quorumd::api::etcd {
-namespace {
 
-namespace pbu = google::protobuf::util;
-
-constexpr const char* types = "type.googleapis.com";
-
-pbu::TypeResolver& resolver() {
-  static const std::unique_ptr<pbu::TypeResolver> all(
-      pbu::NewTypeResolverForDescriptorPool(types, google::protobuf::DescriptorPool::generated_pool()));
-  return *all;
+std::size_t json_call::text_bytes_max(const session_options& o) {
+  return 2 * message_bytes_max(o);
 }
 
-std::string type_url(std::string_view message) {
-  return std::string(types) + "/" + std::string(message);
+std::optional<grpc_status> json_call::parse(std::span<const std::byte> text, bool is_last, parsed& into) {
+  service_.loop().assert_here();
+  last_text_at_ = service_.read_at();
+  if (codec_.bytes() + text.size() > text_bytes_max(service_.options())) return request_too_large();
+  if (!service_.admission().may_buffer(text.size(), codec_.bytes())) return no_memory_for_request();
+
+  bool is_valid = codec_.take(text, into.messages);
+  into.is_complete = is_last || (options_.has_no_end && codec_.has_all());
+  if (is_valid && into.is_complete) is_valid = codec_.finish(into.messages);
+  unparsed_.resize(codec_.bytes());
+  if (into.is_complete) to_.request_complete(*this);
+  if (!is_valid) return grpc_status{grpc_code::invalid_argument, codec_.wrong()};
+  return std::nullopt;
 }
 
-/// Quotes the text as a JSON string.
-std::string json_string(std::string_view text) {
-  return boost::json::serialize(boost::json::string_view(text.data(), text.size()));
+std::size_t json_call::sent(std::size_t text_bytes) {
+  sent_text_bytes_ += text_bytes;
+  std::size_t bytes = 0;
+  for (; !unsent_.empty() && unsent_.front().text_end <= sent_text_bytes_; unsent_.pop_front())
+    bytes += unsent_.front().bytes;
+  return bytes;
 }
 
-bool is_space(char c) {
-  return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+void json_call::send_text(std::string_view text, std::size_t message_bytes, bool is_piece) {
+  made_text_bytes_ += text.size();
+  unsent_.push_back({made_text_bytes_, message_bytes});
+  to_.send_text(*this, text, is_piece);
 }
 
-} // namespace
-
-unsigned http_status_of(grpc_code code) {
-  switch (code) {
-  case grpc_code::ok:
-    return 200;
-  case grpc_code::canceled:
-    return 408;
-  case grpc_code::invalid_argument:
-  case grpc_code::out_of_range:
-  case grpc_code::failed_precondition:
-    return 400;
-  case grpc_code::not_found:
-    return 404;
-  case grpc_code::already_exists:
-  case grpc_code::aborted:
-    return 409;
-  case grpc_code::permission_denied:
-    return 403;
-  case grpc_code::unauthenticated:
-    return 401;
-  case grpc_code::resource_exhausted:
-    return 429;
-  case grpc_code::unimplemented:
-    return 501;
-  case grpc_code::unavailable:
-    return 503;
-  case grpc_code::deadline_exceeded:
-    return 504;
-  default:
-    return 500;
-  }
+void json_call::send(std::int32_t, std::span<const std::byte> message) {
+  QUORUMD_INVARIANT(message.size() >= prefix_bytes, "a message has its prefix");
+  send_text(codec_.answer(message), message.size(), false);
 }
 
-std::string json_error(const grpc_status& s) {
-  const std::string text = json_string(s.text);
-  return R"({"error":)" + text + R"(,"message":)" + text + R"(,"code":)" +
-         std::to_string(static_cast<std::uint32_t>(s.code)) + "}";
-}
-
-bool json_call::take(std::span<const std::byte> bytes, std::string& messages) {
-  if (taken_ && !goes_on(what_)) return true;
-  text_.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-  return take_objects(messages);
-}
-
-bool json_call::take_objects(std::string& messages) {
-  std::size_t begin = 0; // where the current object begins
-  while (scanned_ < text_.size()) {
-    const char c = text_[scanned_++];
-    if (in_string_) {
-      in_string_ = escaped_ || c != '"';
-      escaped_ = !escaped_ && c == '\\';
-      continue;
-    }
-    if (depth_ == 0 && is_space(c)) {
-      begin = scanned_;
-      continue;
-    }
-    if (depth_ == 0 && c != '{') {
-      wrong_ = "invalid character '" + std::string(1, c) + "' looking for beginning of an object";
-      return false;
-    }
-    if (c == '"') in_string_ = true;
-    if (c == '{' || c == '[') ++depth_;
-    if (c != '}' && c != ']') continue;
-    if (--depth_ != 0) continue;
-    const std::string_view object = std::string_view(text_).substr(begin, scanned_ - begin);
-    begin = scanned_;
-    taken_ = true;
-    if (!take_object(object, messages)) return false;
-    if (!goes_on(what_)) break;
-  }
-  text_.erase(0, taken_ && !goes_on(what_) ? text_.size() : begin);
-  scanned_ = text_.size();
-  return true;
-}
-
-bool json_call::take_object(std::string_view text, std::string& messages) {
-  std::string message;
-  const auto read = [&](bool ignore_unknown) {
-    pbu::JsonParseOptions how;
-    how.ignore_unknown_fields = ignore_unknown;
-    message.clear();
-    return pbu::JsonToBinaryString(&resolver(), type_url(request_of(what_)),
-                                   google::protobuf::StringPiece(text.data(), text.size()), &message, how);
-  };
-  auto made = read(false);
-  if (!made.ok()) { // unknown fields are allowed, but unknown enumerator names are not
-    made = read(true);
-    wrong_ = made.ok() ? unknown_enumerator(request_of(what_), text) : made.message().as_string();
-    if (!wrong_.empty()) return false;
-  }
-  const std::size_t before = messages.size();
-  messages.resize(before + prefix_bytes);
-  write_prefix(reinterpret_cast<std::byte*>(messages.data() + before), message.size());
-  messages += message;
-  return true;
-}
-
-bool json_call::finish(std::string& messages) {
-  if (!text_.empty()) {
-    wrong_ = "unexpected EOF";
-    return false;
-  }
-  if (taken_ || goes_on(what_)) return true;
-  taken_ = true;
-  return take_object("{}", messages);
-}
-
-bool json_call::add(std::span<const std::byte> piece, std::string& text) {
-  if (!pieces_) pieces_.emplace(response_of(what_));
-  return pieces_->take(piece, text);
-}
-
-std::string json_call::answer(std::span<const std::byte> message) const {
-  const auto content = message.subspan(prefix_bytes);
-  pbu::JsonPrintOptions how;
-  how.preserve_proto_field_names = true;
+void json_call::send_piece(std::int32_t, std::span<const std::byte> piece) {
   std::string text;
-  const auto made =
-      pbu::BinaryToJsonString(&resolver(), type_url(response_of(what_)),
-                              std::string(reinterpret_cast<const char*>(content.data()), content.size()), &text, how);
-  if (!made.ok()) return json_error({grpc_code::internal, made.message().as_string()});
-  return answers_go_on() ? R"({"result":)" + text + "}\n" : text;
+  if (!codec_.add(piece, text)) return to_.abort_text(*this, "etcdserver: the answer is no valid message");
+  send_text(text, piece.size(), true);
 }
 
-std::string json_call::last_line(const grpc_status& s) {
-  const unsigned status = http_status_of(s.code);
-  const auto phrase = boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(status));
-  return R"({"error":{"grpc_code":)" + std::to_string(static_cast<std::uint32_t>(s.code)) + R"(,"http_code":)" +
-         std::to_string(status) + R"(,"message":)" + json_string(s.text) + R"(,"http_status":)" +
-         json_string({phrase.data(), phrase.size()}) + "}}\n";
+void json_call::end(std::int32_t, const grpc_status& s) {
+  if (s.code == grpc_code::ok) return to_.end_text(*this, std::nullopt);
+  const std::string last_line = json_codec::last_line(s);
+  to_.end_text(*this, json_failure{http_status_of(s.code), streams() ? last_line : json_error(s), last_line});
+}
+
+void json_call::cut_off(std::int32_t, const grpc_status& s) {
+  to_.abort_text(*this, s.text);
+}
+
+bool known_paths::has_call(std::string_view path) const {
+  return known_to(as_, find_json_method(path)) != method::none;
+}
+
+std::optional<etcd_paths::refusal> known_paths::refusal_of(std::string_view path) const {
+  if (!is_json_path(path)) return std::nullopt;
+  if (has_call(path)) return refusal{405, json_error({grpc_code::unimplemented, "Method Not Allowed"})};
+  return refusal{404, json_error({grpc_code::not_found, "Not Found"})};
+}
+
+std::string_view known_paths::grpc_type_of(std::string_view grpc_path) const {
+  const method m = find_method(grpc_path);
+  return goes_on(m) ? "bidi_stream" : answers_go_on(m) ? "server_stream" : "unary";
 }
 
 } // namespace quorumd::api::etcd

@@ -1,92 +1,115 @@
 #pragma once
 
-#include "daemon/api/etcd/calls/methods.hpp"
-#include "daemon/api/etcd/encoding/grpc_status.hpp"
-#include "daemon/api/etcd/encoding/json_pieces.hpp"
+#include "daemon/api/etcd/calls/carrier.hpp"
+#include "daemon/api/etcd/encoding/json_codec.hpp"
+#include "daemon/api/http/http_request.hpp"
+#include "daemon/api/session/service.hpp"
 
-#include <cstddef>
 #include <deque>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
-/// etcd's API in JSON, over any transport. It uses protobuf's own mapping and keeps the field names.
 namespace quorumd::api::etcd {
 
-/// The HTTP status for a gRPC status code.
-[[nodiscard]] unsigned http_status_of(grpc_code code);
-/// The body of an answer to a call that failed.
-[[nodiscard]] std::string json_error(const grpc_status& s);
+class json_call;
 
-/// Maps the written bytes of an answer in JSON to the messages that they were made from.
-class answer_parts {
- public:
-  /// A message became `text_bytes` bytes of JSON, which follow the earlier ones.
-  void add(std::size_t text_bytes, std::size_t message_bytes) {
-    added_ += text_bytes;
-    parts_.push_back({added_, message_bytes});
-  }
-  /// The socket took so many bytes of JSON. Returns the size of the messages that this completes.
-  [[nodiscard]] std::size_t left(std::size_t text_bytes) {
-    left_ += text_bytes;
-    std::size_t messages = 0;
-    for (; !parts_.empty() && parts_.front().end <= left_; parts_.pop_front()) messages += parts_.front().message_bytes;
-    return messages;
-  }
-
- private:
-  struct part {
-    std::size_t end;
-    std::size_t message_bytes;
-  };
-  std::size_t added_ = 0;
-  std::size_t left_ = 0;
-  std::deque<part> parts_;
+/// An error, in JSON.
+struct json_failure {
+  unsigned status = 0;   ///< for HTTP
+  std::string body;      ///< the error as a whole answer
+  std::string last_line; ///< the error as the end of an answer that has begun
 };
 
-/// Translates one call between JSON and gRPC's messages. A call with one message takes the first object and ignores the
-/// rest. A call with many messages takes one object after the other.
-class json_call {
+/// Frames the texts of calls in JSON: as an HTTP/2 stream, a body or chunks of HTTP/1.1, or a WebSocket.
+class json_framing {
  public:
-  explicit json_call(method what)
-      : what_(what) {}
+  /// The call takes no more text.
+  virtual void request_complete(const json_call&) {}
+  /// `is_piece`: the text is a part of the answer's only object.
+  virtual void send_text(const json_call& c, std::string_view text, bool is_piece) = 0;
+  virtual void end_text(const json_call& c, const std::optional<json_failure>& error) = 0;
+  /// The call ends in the middle of an object, which no error can follow.
+  virtual void abort_text(const json_call& c, std::string_view why) = 0;
 
-  /// Takes bytes of the request, and appends the messages that are now complete. False: the JSON is invalid or does not
-  /// fit the call, and wrong() has the reason.
-  [[nodiscard]] bool take(std::span<const std::byte> bytes, std::string& messages);
-  /// The request is complete. If a call with one message got no object, its message is empty.
-  [[nodiscard]] bool finish(std::string& messages);
-  [[nodiscard]] const std::string& wrong() const { return wrong_; }
-  /// The size of the incomplete object.
-  [[nodiscard]] std::size_t bytes() const { return text_.size(); }
+ protected:
+  ~json_framing() = default;
+};
 
-  /// Whether the call has its only message and ignores the rest.
-  [[nodiscard]] bool has_all() const { return taken_ && !goes_on(what_); }
-  [[nodiscard]] bool answers_go_on() const { return quorumd::api::etcd::answers_go_on(what_); }
-  /// Whether the call may take long.
-  [[nodiscard]] bool lasts() const { return answers_go_on() || is_multi_step(what_); }
-  /// Takes a piece of the answer's only message, and appends its JSON. The first piece has the prefix. False: the bytes
-  /// are invalid.
-  [[nodiscard]] bool add(std::span<const std::byte> piece, std::string& text);
-  /// The JSON for a whole message with its prefix. It ends with a line break if more messages may follow.
-  [[nodiscard]] std::string answer(std::span<const std::byte> message) const;
-  /// The last line of a call with many answers that failed.
-  [[nodiscard]] static std::string last_line(const grpc_status& s);
+/// Everything that makes a call in JSON differ from one in gRPC, for every version of HTTP. It translates the request
+/// and the answer, bounds the text that is not parsed yet, and counts sent text as the messages that it was made from.
+/// So the services and their flow control see only gRPC's messages. Belongs to the connection's loop.
+class json_call final : public message_sink {
+ public:
+  struct options {
+    std::int32_t id = 0;
+    method what = method::none;
+    std::string cors_origin{}; ///< see headers_of()
+    bool has_no_end = false;   ///< as on a WebSocket: a call with one message is complete with its first object
+  };
+  struct parsed {
+    std::string messages{}; ///< with their prefixes
+    bool is_complete = false;
+  };
+
+  json_call(service& s, json_framing& to, options o)
+      : service_(s)
+      , to_(to)
+      , options_(std::move(o))
+      , codec_(options_.what) {}
+
+  /// The size of the largest object. JSON is longer than protobuf.
+  [[nodiscard]] static std::size_t text_bytes_max(const session_options& o);
+
+  [[nodiscard]] std::int32_t id() const { return options_.id; }
+  [[nodiscard]] bool streams() const { return answers_go_on(options_.what); }
+  [[nodiscard]] const std::string& cors_origin() const { return options_.cors_origin; }
+  /// Whether an object of the request has begun, and is incomplete.
+  [[nodiscard]] bool is_within_object() const { return bool(unparsed_); }
+  [[nodiscard]] coro::time_point last_text_at() const { return last_text_at_; }
+
+  /// Takes text of the request. A status means that the call must end with it.
+  [[nodiscard]] std::optional<grpc_status> parse(std::span<const std::byte> text, bool is_last, parsed& into);
+  /// The socket took so many bytes of text. Returns the size of the messages that this completes.
+  [[nodiscard]] std::size_t sent(std::size_t text_bytes);
+
+  void send(std::int32_t id, std::span<const std::byte> message) override;
+  void send_piece(std::int32_t id, std::span<const std::byte> piece) override;
+  void end(std::int32_t id, const grpc_status& s) override;
+  void cut_off(std::int32_t id, const grpc_status& s) override;
 
  private:
-  [[nodiscard]] bool take_objects(std::string& messages);
-  [[nodiscard]] bool take_object(std::string_view text, std::string& messages);
+  struct unsent_message {
+    std::size_t text_end; ///< counted from the beginning of the answer
+    std::size_t bytes;
+  };
 
-  const method what_;
-  std::string text_;        ///< the incomplete object, from its beginning
-  std::size_t scanned_ = 0; ///< bytes of text_ that were scanned
-  std::size_t depth_ = 0;
-  bool in_string_ = false;
-  bool escaped_ = false;
-  bool taken_ = false; ///< an object was taken
-  std::string wrong_;
-  std::optional<json_pieces> pieces_; ///< for an answer that comes in pieces
+  void send_text(std::string_view text, std::size_t message_bytes, bool is_piece);
+
+  service& service_;
+  json_framing& to_;
+  const options options_;
+  json_codec codec_;
+  reservation unparsed_{service_.shared().request_bytes};
+  coro::time_point last_text_at_;
+  std::size_t made_text_bytes_ = 0;
+  std::size_t sent_text_bytes_ = 0;
+  std::deque<unsent_message> unsent_;
+};
+
+/// The paths that the emulated version of etcd has.
+class known_paths final : public etcd_paths {
+ public:
+  explicit known_paths(emulated_etcd as)
+      : as_(std::move(as)) {}
+
+  [[nodiscard]] bool has_call(std::string_view path) const override;
+  [[nodiscard]] std::optional<refusal> refusal_of(std::string_view path) const override;
+  [[nodiscard]] std::string_view grpc_type_of(std::string_view grpc_path) const override;
+
+ private:
+  const emulated_etcd as_;
 };
 
 } // namespace quorumd::api::etcd

@@ -26,8 +26,8 @@ class long_call {
   [[nodiscard]] virtual grpc_status explain(const grpc_status& s) const { return s; }
   /// Whether the call ends if the client has no more messages.
   [[nodiscard]] virtual bool has_answered_all() const { return false; }
-  /// Whether the call holds a place of the service, so that the connection cannot end before it.
-  [[nodiscard]] virtual bool holds_place() const { return true; }
+  /// Whether the call holds a slot of the service, so that the connection cannot end before it.
+  [[nodiscard]] virtual bool holds_slot() const { return true; }
 
   /// Ends the call with that status, now or soon.
   virtual void fail(const grpc_status& s) = 0;
@@ -38,9 +38,9 @@ class long_call {
   /// Called regularly.
   virtual void tick(coro::time_point) {}
   /// The socket took so many bytes of the call's messages.
-  virtual void left(std::size_t) {}
-  /// There may be room for more messages.
-  virtual void room_came() {}
+  virtual void sent(std::size_t) {}
+  /// The window or the budget may allow more messages.
+  virtual void capacity_freed() {}
 };
 
 } // namespace quorumd::api::etcd

@@ -23,17 +23,18 @@ multi_step_call::multi_step_call(const call_request& r)
 
 /// The coroutine gets its own copy of the message, because the read's messages are dropped long before it ends.
 void multi_step_call::start(const call_request& r, std::shared_ptr<multi_step_call> self) {
-  if (!r.the_service().admission().take_lasting_place(r.number(), bytes_of(r.message().size()))) return;
+  auto ticket = r.the_service().admission().admit_local_long_call(r.number(), bytes_of(r.message().size()));
+  if (!ticket) return;
   r.continue_as(self);
-  r.context().output.transport().run(run(std::move(self), std::string(r.message())));
+  r.context().output.transport().run(run(std::move(self), std::string(r.message()), std::move(ticket)));
 }
 
-coro::task<void> multi_step_call::run(std::shared_ptr<multi_step_call> self, std::string message) {
-  const std::size_t held = bytes_of(message.size());
+coro::task<void> multi_step_call::run(std::shared_ptr<multi_step_call> self, std::string message,
+                                      std::shared_ptr<admission_control::ticket> ticket) {
+  const auto held = std::move(ticket); // a parameter would live until the task is joined
   auto serving = self->serve(std::move(message));
   co_await std::move(serving);
   self->steps_.send_failure();
-  self->steps_.the_service().admission().leave_lasting_place(held);
 }
 
 bool multi_step_call::intercept(const staged& s) {

@@ -20,13 +20,13 @@ class multi_step_call : public long_call {
     constexpr std::size_t state_bytes = 568; // about the size of the largest derived class
     return 4 * message_bytes + state_bytes;
   }
-  /// Takes a place of the service for the call, and starts its coroutine.
+  /// Takes a slot of the service for the call, and starts its coroutine.
   static void start(const call_request& r, std::shared_ptr<multi_step_call> self);
 
   [[nodiscard]] bool intercept(const staged& s) final;
   void fail(const grpc_status& s) final { steps_.fail(s); }
   void cancel() final { steps_.cancel(); }
-  void left(std::size_t bytes) final { steps_.left(bytes); }
+  void sent(std::size_t bytes) final { steps_.sent(bytes); }
   void tick(coro::time_point now) override;
 
  protected:
@@ -44,7 +44,8 @@ class multi_step_call : public long_call {
   [[nodiscard]] bool parse(const std::string& message, google::protobuf::MessageLite& into);
 
  private:
-  [[nodiscard]] static coro::task<void> run(std::shared_ptr<multi_step_call> self, std::string message);
+  [[nodiscard]] static coro::task<void> run(std::shared_ptr<multi_step_call> self, std::string message,
+                                            std::shared_ptr<admission_control::ticket> ticket);
 
   call_steps steps_;
   const coro::time_point deadline_;

@@ -10,8 +10,8 @@
 namespace quorumd::api::etcd {
 namespace {
 
-/// Replaces answer_patience while the memory of all clients is nearly full.
-constexpr std::chrono::seconds least_patience{1};
+/// Replaces unread_answer_timeout while the memory of all clients is nearly full.
+constexpr std::chrono::seconds pressed_timeout{1};
 /// A page that was read again stays for so long, so that a small window does not cause a reading for each of its
 /// updates.
 constexpr std::chrono::milliseconds reread_page_stays{100};
@@ -31,10 +31,6 @@ void write_range_part(wire::byte_buffer& out, std::span<const std::byte> fields)
 
 } // namespace
 
-page_sender::~page_sender() {
-  for (const auto& [id, t] : transfers_) service_.budget().refund(t.counted);
-}
-
 void page_sender::take(const staged& s, const call_head& head) {
   if (s.kind == staged_kind::page) {
     const auto found = transfers_.find(s.stream);
@@ -45,8 +41,11 @@ void page_sender::take(const staged& s, const call_head& head) {
   transfer begun{.answer = {s.content, first},
                  .by = head.by,
                  .streams = head.what == method::range_stream,
-                 .since = service_.loop().now()};
-  transfer& t = transfers_.emplace(s.stream, std::move(begun)).first->second;
+                 .since = service_.loop().now(),
+                 .memory = service_.budget().request_bytes.reserve()};
+  const auto [at, is_new] = transfers_.emplace(s.stream, std::move(begun));
+  QUORUMD_INVARIANT(is_new, "a call has one answer in pages");
+  transfer& t = at->second;
   recount(t);
   wire::byte_buffer message(0);
   if (t.streams) {
@@ -56,7 +55,7 @@ void page_sender::take(const staged& s, const call_head& head) {
   if (!first.empty()) output_.count_sent(s.stream);
   t.unsent = first.size();
   queue(s.stream, t);
-  output_.add(s.stream, first);
+  output_.send_piece(s.stream, first);
 }
 
 void page_sender::take_page(std::int32_t id, transfer& t, std::span<const std::byte> page) {
@@ -83,13 +82,11 @@ void page_sender::take_page(std::int32_t id, transfer& t, std::span<const std::b
   queue(id, t);
   const std::size_t repeated = std::min(t.taken_back, piece.size());
   t.taken_back -= repeated;
-  output_.add_again(id, piece, repeated); // last, because the carrier may close the call
+  output_.send_piece(id, piece, repeated);
 }
 
 void page_sender::recount(transfer& t) {
-  const std::size_t before = std::exchange(t.counted, transfer_bytes + t.answer.bytes());
-  service_.budget().charge(t.counted);
-  service_.budget().refund(before);
+  t.memory.resize(transfer_bytes + t.answer.bytes());
 }
 
 /// The beginning of an answer cannot be read again, so it must have left before a page follows it.
@@ -119,17 +116,17 @@ void page_sender::ask_for_pages() {
     drop(id);
     output_.end(id, {});
   }
-  while (!due_.empty() && make_room()) ask(due_.front(), transfers_.at(due_.front()));
+  while (!due_.empty() && admits_page()) ask(due_.front(), transfers_.at(due_.front()));
   // The oldest answer needs no budget. So a client that reads its answers in their order always gets them.
   if (!idle()) ask(transfers_.begin()->first, transfers_.begin()->second);
 }
 
 /// Returns whether the budget allows one more page.
-bool page_sender::make_room() {
-  const std::size_t share = service_.outbox().account().share();
+bool page_sender::admits_page() {
+  const std::size_t share = service_.outbox().backpressure().share();
   if (page_bytes_ <= share / 4) return true;
   const std::size_t stuck = take_back_paused();
-  return page_bytes_ - (service_.budget().reply_bytes() < share / 4 * 3 ? stuck : 0) <= share / 4;
+  return page_bytes_ - (service_.budget().reply_bytes.used() < share / 4 * 3 ? stuck : 0) <= share / 4;
 }
 
 /// Returns the bytes of paused pages that the carrier cannot give back.
@@ -139,7 +136,7 @@ std::size_t page_sender::take_back_paused() {
   std::erase_if(holding_, [&](std::int32_t id) {
     transfer& t = transfers_.at(id);
     if (now < t.kept_until || !is_paused(id)) return false;
-    if (!output_.transport().take_back(id)) {
+    if (!output_.take_back(id)) {
       stuck += t.unsent;
       return false;
     }
@@ -154,7 +151,7 @@ std::size_t page_sender::take_back_paused() {
   return stuck;
 }
 
-void page_sender::left(std::int32_t id, std::size_t bytes) {
+void page_sender::sent(std::int32_t id, std::size_t bytes) {
   const auto found = transfers_.find(id);
   if (found == transfers_.end()) return;
   transfer& t = found->second;
@@ -192,13 +189,14 @@ void page_sender::cut_off(std::int32_t id, const grpc_status& s) {
 
 void page_sender::end_slow(coro::time_point now) {
   if (idle()) return;
-  const bool pressed = service_.memory().replies.nearly_full();
-  if (pressed || service_.budget().reply_bytes() > service_.outbox().account().share() / 2) take_back_paused();
-  const bool cursors_pressed = service_.memory().requests.nearly_full();
+  const bool pressed = service_.shared().reply_bytes.is_nearly_full();
+  if (pressed || service_.budget().reply_bytes.used() > service_.outbox().backpressure().share() / 2)
+    take_back_paused();
+  const bool cursors_pressed = service_.shared().request_bytes.is_nearly_full();
   std::vector<std::int32_t> slow;
   for (const auto& [id, t] : transfers_) {
     const bool in_the_way = (pressed && t.unsent != 0) || cursors_pressed;
-    if (now - t.since >= (in_the_way ? least_patience : answer_patience) && (t.unsent != 0 || is_paused(id)))
+    if (now - t.since >= (in_the_way ? pressed_timeout : unread_answer_timeout) && (t.unsent != 0 || is_paused(id)))
       slow.push_back(id);
   }
   for (const std::int32_t id : slow) {
@@ -209,18 +207,19 @@ void page_sender::end_slow(coro::time_point now) {
     else
       end_early(id, why);
   }
-  if (!slow.empty()) output_.transport().said();
+  if (!slow.empty()) output_.transport().flush();
 }
 
 void page_sender::drop(std::int32_t id) {
   const auto found = transfers_.find(id);
   if (found == transfers_.end()) return;
   const transfer& t = found->second;
-  service_.budget().refund(t.counted);
+
   page_bytes_ -= t.asked + (t.pages.empty() ? 0 : t.unsent);
   if (t.turn) due_.erase(*t.turn);
   holding_.erase(id);
   transfers_.erase(found);
+  QUORUMD_INVARIANT(!idle() || page_bytes_ == 0, "only answers in pages count in the budget for pages");
   release_revision(id);
 }
 

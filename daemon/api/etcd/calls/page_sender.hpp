@@ -25,9 +25,6 @@ class page_sender {
   page_sender(service& s, call_output& output)
       : service_(s)
       , output_(output) {}
-  ~page_sender();
-  page_sender(const page_sender&) = delete;
-  page_sender& operator=(const page_sender&) = delete;
 
   /// Takes the beginning of the call's answer, or a later page.
   void take(const staged& s, const call_head& head);
@@ -37,7 +34,7 @@ class page_sender {
   /// afterwards.
   void ask_for_pages();
   /// The client took a part of the call's answer.
-  void left(std::int32_t id, std::size_t bytes);
+  void sent(std::int32_t id, std::size_t bytes);
   /// The client may have resumed the call.
   void window_changed(std::int32_t id);
   /// Ends the call without the rest of its answer, with the reason as its status.
@@ -68,8 +65,8 @@ class page_sender {
     coro::time_point kept_until{}; ///< its pages are not taken back earlier
     std::size_t asked = 0;         ///< the estimated size of the page that is being read; 0: there is none
     bool asked_is_stale = false;   ///< that page follows pages that were taken back
-    std::optional<std::list<std::int32_t>::iterator> turn{}; ///< its place in due_
-    std::size_t counted = 0;                                 ///< see memory_budget::charge()
+    std::optional<std::list<std::int32_t>::iterator> turn{}; ///< its position in due_
+    reservation memory{};                                    ///< for this record and its cursor
   };
 
   void take_page(std::int32_t id, transfer& t, std::span<const std::byte> page);
@@ -77,9 +74,9 @@ class page_sender {
   [[nodiscard]] bool wants_page(std::int32_t id, const transfer& t) const;
   void queue(std::int32_t id, transfer& t);
   void ask(std::int32_t id, transfer& t);
-  [[nodiscard]] bool make_room();
+  [[nodiscard]] bool admits_page();
   std::size_t take_back_paused();
-  void recount(transfer& t);
+  static void recount(transfer& t);
   void cut_off(std::int32_t id, const grpc_status& s);
   void release_revision(std::int32_t id) { service_.list_ended(static_cast<std::uint64_t>(id)); }
 

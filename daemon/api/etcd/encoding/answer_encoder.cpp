@@ -36,7 +36,7 @@ void answer_encoder::complete(wire::byte_buffer& out, const node::reply_to& to, 
 }
 
 void answer_encoder::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) {
-  if (http_routes::is_plain(to.id)) return stage_plain(out, to.id, routes_.encode(to, {}));
+  if (is_plain_number(to.id)) return stage_plain(out, to.id, routes_.encode(to, {}));
   if (method_in(to.slot) == method::health_check)
     return stage_message(out, staged_kind::answer, to.id, [](wire::byte_buffer& b) { return write_serving(b, true); });
   if (!r) return stage_end(out, to.id, status_of(r.error()));
@@ -60,7 +60,7 @@ void answer_encoder::encode(wire::byte_buffer& out, const node::reply_to& to, co
 
 void answer_encoder::encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why,
                             std::string_view text, std::string_view) {
-  if (http_routes::is_plain(to.id)) return stage_plain(out, to.id, routes_.encode(to, text));
+  if (is_plain_number(to.id)) return stage_plain(out, to.id, routes_.encode(to, text));
   if (method_in(to.slot) == method::health_check)
     return stage_message(out, staged_kind::answer, to.id, [](wire::byte_buffer& b) { return write_serving(b, false); });
   grpc_status s = status_of(why, text);

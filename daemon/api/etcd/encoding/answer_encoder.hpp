@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/api/etcd/encoding/responses.hpp"
-#include "daemon/api/http/http_routes.hpp"
+#include "daemon/api/http/http_router.hpp"
 #include "daemon/api/session/reply_outbox.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/node/common/requests/request.hpp"
@@ -18,7 +18,7 @@ namespace quorumd::api::etcd {
 /// Belongs to the group's loop.
 class answer_encoder final : public reply_encoder {
  public:
-  answer_encoder(node::keyspace_host& n, const http_routes& routes)
+  answer_encoder(node::keyspace_host& n, const http_router& routes)
       : node_(n)
       , routes_(routes) {}
 
@@ -31,7 +31,7 @@ class answer_encoder final : public reply_encoder {
   void complete(wire::byte_buffer& out, const node::reply_to& to, std::size_t record, std::uint64_t bytes);
 
   node::keyspace_host& node_;
-  const http_routes& routes_;
+  const http_router& routes_;
   response_writer responses_;
 };
 

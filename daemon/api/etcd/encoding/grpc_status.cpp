@@ -3,6 +3,7 @@
 #include "consensus/types/hex.hpp"
 #include "daemon/api/session/call_counts.hpp"
 #include "daemon/node/common/requests/request.hpp"
+#include "daemon/protocol/error_detail.hpp"
 
 #include <array>
 
@@ -103,7 +104,7 @@ grpc_status status_of(wire::request_errc why, std::string_view text) {
   case request_errc::overloaded:
     return says(grpc_code::unknown, "too many requests");
   case request_errc::unknown:
-    if (text == wire::reply_dropped) return says(grpc_code::unavailable, wire::reply_dropped);
+    if (client::earlier_text::is_dropped_reply(why, text)) return says(grpc_code::unavailable, wire::reply_dropped);
     return says(grpc_code::unavailable, "request timed out, possibly due to previous leader failure");
   case request_errc::timeout:
   case request_errc::no_quorum:
@@ -158,12 +159,12 @@ grpc_status invalid_message() {
   return {grpc_code::internal, "grpc: error unmarshalling request"};
 }
 
-grpc_status no_room_for_guests() {
+grpc_status no_memory_for_guests() {
   return {grpc_code::resource_exhausted,
           "etcdserver: the long calls of clients without a role use their half of limits.watches_bytes_max"};
 }
 
-grpc_status no_room_for_request() {
+grpc_status no_memory_for_request() {
   return says(grpc_code::resource_exhausted, "too many requests are incomplete");
 }
 

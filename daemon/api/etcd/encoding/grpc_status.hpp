@@ -64,9 +64,9 @@ inline constexpr std::uint64_t answer_bytes_max = (std::uint64_t{1} << 31) - 1;
 /// Ends a call that lasts, whose JWT is no longer valid. After this code, clients log in again.
 [[nodiscard]] grpc_status token_is_over();
 /// The memory for requests is used up.
-[[nodiscard]] grpc_status no_room_for_request();
+[[nodiscard]] grpc_status no_memory_for_request();
 /// The long calls of guests use their share of the memory for watches.
-[[nodiscard]] grpc_status no_room_for_guests();
+[[nodiscard]] grpc_status no_memory_for_guests();
 /// The request is no valid protobuf message.
 [[nodiscard]] grpc_status invalid_message();
 

@@ -15,7 +15,7 @@ class FieldDescriptor;
 namespace quorumd::api::etcd {
 
 /// Translates a message to JSON while its bytes arrive, in pieces of any size. The text equals that of
-/// json_call::answer() for the whole message. At most one value is held back. It works for messages with ranges: the
+/// json_codec::answer() for the whole message. At most one value is held back. It works for messages with ranges: the
 /// items of a list must be adjacent, and there must be no floating-point numbers, maps or packed lists.
 class json_pieces {
  public:

@@ -83,7 +83,7 @@ client::range_read paged_answer::next() const {
   r.page_bytes_max = answer_page_bytes;
   r.skip_count = true;
   read.serializable = true; // this node has the revision
-  read.keep = answer_patience;
+  read.keep = unread_answer_timeout;
   read.after = at_.keys == 0 ? g.after : at_.after;
   return read;
 }

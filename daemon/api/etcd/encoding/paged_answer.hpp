@@ -22,7 +22,7 @@ namespace quorumd::api::etcd {
 
 /// A client may read nothing of an answer in pages for so long. The group keeps the answer's revision for the same
 /// time.
-inline constexpr std::chrono::seconds answer_patience{60};
+inline constexpr std::chrono::seconds unread_answer_timeout{60};
 /// The size of the keys and values in a later page.
 inline constexpr std::size_t answer_page_bytes = std::size_t{256} * 1024;
 

@@ -73,12 +73,11 @@ bool has_lost_urls(const group_reply& reply, const client::member_spec& asked, c
 
 void send_changed(const group_reply& reply, const client::member_change& c, const node::member_answer& a) {
   const bool unfit = a.error == wire::request_errc::refused || a.error == wire::request_errc::invalid;
-  if (unfit && c.action == client::member_action::promote && a.text != node::only_for_operators)
+  if (unfit && c.action == client::member_action::promote && a.detail != client::error_detail::operators_only)
     return send_status(reply, {grpc_code::failed_precondition,
                                "etcdserver: can only promote a learner member which is in sync with leader"});
-  if (a.error == wire::request_errc::refused) // etcd's clients have no --force
-    return send_status(reply,
-                       {grpc_code::failed_precondition, "etcdserver: " + a.text.substr(0, a.text.find("; --force"))});
+  if (a.error == wire::request_errc::refused)
+    return send_status(reply, {grpc_code::failed_precondition, "etcdserver: " + a.text});
   if (a.error != wire::request_errc::none) return send_status(reply, status_of(a.error, a.text));
   if (c.action == client::member_action::update && has_lost_urls(reply, c.members.at(0), a.reply))
     return send_status(reply, {grpc_code::failed_precondition,

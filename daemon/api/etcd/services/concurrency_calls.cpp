@@ -61,7 +61,7 @@ class queueing_call final : public multi_step_call {
   }
   void refused(const grpc_status& s) override { fail(concurrency_error(s.text)); }
   void take_watch_response(const staged& s) override { watch_.take(s); }
-  void room_came() override { watch_.room_came(); }
+  void capacity_freed() override { watch_.capacity_freed(); }
 
   const coroutine acquire_;
   key_watch watch_;
@@ -177,7 +177,7 @@ class observe_call final : public multi_step_call {
       if (!done) co_return;
       const std::int64_t from = found.header().revision() + 1;
       if (found.kvs_size() != 0) {
-        steps().say(leader_response(found.header(), found.kvs(0)));
+        steps().send(leader_response(found.header(), found.kvs(0)));
         watch_.start({{.key = found.kvs(0).key(), .from = from}});
         co_await follow_leader();
       } else {
@@ -189,12 +189,12 @@ class observe_call final : public multi_step_call {
   }
   void refused(const grpc_status& s) override { fail(concurrency_error(s.text)); }
   void take_watch_response(const staged& s) override { watch_.take(s); }
-  void room_came() override { watch_.room_came(); }
+  void capacity_freed() override { watch_.capacity_freed(); }
 
   /// Waits for news of the watch, and then for room to send it. False: the call is over.
   coro::task<bool> news() {
     while (!watch_.has_news() && !steps().over()) co_await steps().woken();
-    const bool has_room = co_await steps().room();
+    const bool has_room = co_await steps().drained();
     co_return has_room;
   }
 
@@ -206,7 +206,7 @@ class observe_call final : public multi_step_call {
       if (!happened || !watch_.next(changes)) co_return;
       for (const mvccpb::Event& event : changes.events()) {
         if (event.type() != mvccpb::Event::PUT) co_return;
-        steps().say(leader_response(changes.header(), event.kv()));
+        steps().send(leader_response(changes.header(), event.kv()));
       }
     }
   }

@@ -39,7 +39,7 @@ class health_watch_call final : public multi_step_call {
       }
       if (now != last.status()) {
         last.set_status(now);
-        steps().say(last);
+        steps().send(last);
       }
       co_await steps().pause(look_at_health_every);
     }
@@ -54,7 +54,7 @@ void say_not_serving(const call_request& r) {
   message.append(std::array<std::byte, prefix_bytes>{});
   const std::size_t bytes = write_serving(message, false);
   write_prefix(message.at(0), bytes);
-  r.context().output.answer(r.id(), message.bytes());
+  r.context().output.send(r.id(), message.bytes());
   r.context().output.end(r.id(), {});
 }
 

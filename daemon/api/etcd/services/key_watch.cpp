@@ -24,18 +24,19 @@ bool parse_watch_response(std::string_view prefixed, etcdserverpb::WatchResponse
 } // namespace
 
 void key_watch::start(std::initializer_list<interest> all) {
+  QUORUMD_INVARIANT(!stream_, "a watch stops before it starts again");
   responses_.clear();
   ended_ = false;
   service& s = steps_.the_service();
-  const auto place = s.admission().hold_place(static_cast<std::uint64_t>(steps_.id()), key_watch_bytes);
-  if (!place) return;
+  auto slot = s.admission().admit_long_call(static_cast<std::uint64_t>(steps_.id()), key_watch_bytes);
+  if (!slot) return;
   const watch_stream::options o{.number = static_cast<unsigned>(steps_.id()),
+                                .unsent_bytes_max = node::small_reply_bytes,
                                 .joined_bytes_max = key_watch_joined_bytes_max,
                                 .by = steps_.caller()};
-  const auto stream = std::make_shared<watch_stream>(s.outbox(), steps_.id(), *place, events_, o);
-  stream->window().set_unsent_max(node::small_reply_bytes);
-  stream->window().set_credit(node::small_reply_bytes);
-  stream_.emplace(s.node(), stream);
+  const auto stream = std::make_shared<watch_stream>(s.outbox(), *std::move(slot), events_, o);
+  stream->set_window(node::small_reply_bytes);
+  stream_ = stream;
   first_id_ = next_id_;
   std::vector<watch_create> creates;
   for (const interest& w : all)
@@ -52,9 +53,11 @@ void key_watch::start(std::initializer_list<interest> all) {
 }
 
 void key_watch::stop() {
-  if (stream_) stream_->close();
+  if (stream_) stream_->cancel();
   stream_.reset();
-  if (held_bytes_ != 0) steps_.the_service().budget().left(std::exchange(held_bytes_, 0));
+  if (!memory_) return;
+  memory_.release();
+  steps_.the_service().reply_bytes_freed();
 }
 
 void key_watch::take(const staged& s) {
@@ -66,10 +69,9 @@ void key_watch::take(const staged& s) {
   ended_ = ended_ || r.canceled();
   if (r.events_size() != 0) {
     responses_.emplace_back(s.text());
-    held_bytes_ += s.content.size();
-    steps_.the_service().budget().holds(s.content.size());
+    memory_.grow(s.content.size());
   } else {
-    stream_->left(s.content.size());
+    stream_->sent(s.content.size());
   }
   steps_.wake();
 }
@@ -78,9 +80,9 @@ bool key_watch::next(etcdserverpb::WatchResponse& into) {
   if (responses_.empty() || !parse_watch_response(responses_.front(), into)) return false;
   const std::size_t bytes = responses_.front().size();
   responses_.pop_front();
-  held_bytes_ -= bytes;
-  stream_->left(bytes);
-  steps_.the_service().budget().left(bytes);
+  memory_.shrink(bytes);
+  stream_->sent(bytes);
+  steps_.the_service().reply_bytes_freed();
   return true;
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/api/etcd/calls/call_steps.hpp"
-#include "daemon/api/etcd/calls/call_stream.hpp"
+#include "daemon/api/etcd/calls/response_stream.hpp"
 #include "daemon/api/etcd/encoding/event_encoder.hpp"
 #include "daemon/api/etcd/encoding/staging.hpp"
 
@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <initializer_list>
-#include <optional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -41,9 +41,9 @@ class key_watch {
   void stop();
   /// Takes a response from the group.
   void take(const staged& s);
-  /// There may be room for responses again.
-  void room_came() {
-    if (stream_) stream_->room_came();
+  /// The budget may allow responses again.
+  void capacity_freed() {
+    if (stream_) stream_->capacity_freed();
   }
 
   /// Whether events came, or the watch ended by itself so that the keys must be read again.
@@ -54,11 +54,11 @@ class key_watch {
  private:
   call_steps& steps_;
   event_encoder& events_;
-  std::optional<stream_handle> stream_;
+  std::shared_ptr<response_stream> stream_;
   std::int64_t first_id_ = 1; ///< the first watch id of the current stream; earlier ones are stale
   std::int64_t next_id_ = 1;
-  std::deque<std::string> responses_; ///< those that have events
-  std::size_t held_bytes_ = 0;        ///< the part of them that counts as replies of the client
+  std::deque<std::string> responses_;                             ///< those that have events
+  reservation memory_{steps_.the_service().budget().reply_bytes}; ///< for those responses, until stop()
   bool ended_ = false;
 };
 

@@ -20,10 +20,8 @@ class large_write final : public long_call {
       , output_(r.context().output)
       , id_(r.id())
       , head_(r.head())
-      , message_(r.message()) {
-    service_.budget().charge(message_.size());
-  }
-  ~large_write() override { service_.budget().refund(message_.size()); }
+      , message_(r.message())
+      , memory_(service_.budget().request_bytes.reserve(message_.size())) {}
 
   /// The first try may have used up its time, so this one has its own.
   void begin() {
@@ -55,7 +53,7 @@ class large_write final : public long_call {
                                     std::to_string(applied_at_.value()) +
                                     ", but its answer could not be read: " + s.text};
   }
-  [[nodiscard]] bool holds_place() const override { return false; }
+  [[nodiscard]] bool holds_slot() const override { return false; }
   void fail(const grpc_status& s) override { output_.finish(id_, s); }
   void cancel() override {
     if (!has_pages_) service_.list_ended(number());
@@ -73,6 +71,7 @@ class large_write final : public long_call {
   const std::int32_t id_;
   const call_head& head_; ///< its call owns this object
   const std::string message_;
+  const reservation memory_;
   revision applied_at_;
   bool has_pages_ = false; ///< the page_sender releases the history
 };

@@ -36,7 +36,7 @@ class keep_alive_call final : public long_call {
     return false;
   }
   [[nodiscard]] bool has_answered_all() const override { return unanswered_ == 0; }
-  [[nodiscard]] bool holds_place() const override { return false; }
+  [[nodiscard]] bool holds_slot() const override { return false; }
   void fail(const grpc_status& s) override { context_.output.finish(call_.id, s); }
 
  private:

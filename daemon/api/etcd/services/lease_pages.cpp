@@ -33,8 +33,8 @@ class lease_pages_call final : public multi_step_call {
           .what = kv::lease_question::kind::time, .id = lease_id(static_cast<std::uint64_t>(r.id())), .keys = true};
     }
     const bool is_whole = co_await gather(first);
-    if (is_whole) co_await send();
-    steps().the_service().budget().refund(charged_);
+    if (is_whole) co_await send_message();
+    memory_.release(); // the call stays until its client has read the end
   }
 
   coro::task<bool> gather(kv::lease_question q) {
@@ -69,19 +69,19 @@ class lease_pages_call final : public multi_step_call {
       append_lease_items(fields, a);
     }
     service& s = steps().the_service();
-    if (charged_ + fields.size() > s.options().queue_bytes_max || !s.budget().has_room_for(fields.size(), charged_))
+    if (memory_.amount() + fields.size() > s.options().queue_bytes_max ||
+        !s.admission().may_buffer(fields.size(), memory_.amount()))
       return false;
-    s.budget().charge(fields.size());
-    charged_ += fields.size();
+    memory_.grow(fields.size());
     message_.append(fields.bytes());
     return true;
   }
 
-  coro::task<void> send() {
+  coro::task<void> send_message() {
     write_prefix(message_.at(0), message_.size() - prefix_bytes);
     for (std::size_t sent = 0; sent < message_.size(); sent += answer_page_bytes) {
-      const bool has_room = co_await steps().room(answer_page_bytes);
-      if (!has_room) co_return;
+      const bool is_drained = co_await steps().drained(answer_page_bytes);
+      if (!is_drained) co_return;
       steps().add(message_.bytes().subspan(sent, std::min(answer_page_bytes, message_.size() - sent)));
       last_sent_at_ = steps().the_service().loop().now();
     }
@@ -89,13 +89,13 @@ class lease_pages_call final : public multi_step_call {
   }
 
   void tick(coro::time_point now) override {
-    if (last_sent_at_ != coro::time_point() && now - last_sent_at_ >= answer_patience) fail(answer_not_read());
+    if (last_sent_at_ != coro::time_point() && now - last_sent_at_ >= unread_answer_timeout) fail(answer_not_read());
     multi_step_call::tick(now);
   }
 
   const method what_;
   wire::byte_buffer message_{0};
-  std::size_t charged_ = 0;
+  reservation memory_{steps().the_service().budget().request_bytes};
   coro::time_point last_sent_at_;
 };
 

@@ -122,7 +122,7 @@ class snapshot_call final : public multi_step_call {
         last.set_blob(piece.bytes.data(), piece.bytes.size());
         co_return steps().finish(last);
       }
-      const bool continues = co_await say_blobs(piece.bytes, piece.total - sent);
+      const bool continues = co_await send_blobs(piece.bytes, piece.total - sent);
       if (!continues) co_return;
     }
   }
@@ -135,16 +135,16 @@ class snapshot_call final : public multi_step_call {
     return steps().answered();
   }
 
-  coro::task<bool> say_blobs(std::string_view bytes, std::uint64_t remaining) {
+  coro::task<bool> send_blobs(std::string_view bytes, std::uint64_t remaining) {
     while (!bytes.empty()) {
-      const bool reads = co_await steps().room(2 * blob_bytes);
+      const bool reads = co_await steps().drained(2 * blob_bytes);
       if (!reads) co_return false;
       const std::string_view part = bytes.substr(0, blob_bytes);
       bytes.remove_prefix(part.size());
       etcdserverpb::SnapshotResponse r;
       r.set_blob(part.data(), part.size());
       r.set_remaining_bytes(remaining + bytes.size());
-      steps().say(r);
+      steps().send(r);
     }
     co_return true;
   }

@@ -1,4 +1,4 @@
-#include "daemon/api/etcd/calls/call_stream.hpp"
+#include "daemon/api/etcd/calls/response_stream.hpp"
 #include "daemon/api/etcd/services/services.hpp"
 #include "daemon/api/etcd/services/watch_stream.hpp"
 #include "rpc.pb.h"
@@ -38,28 +38,27 @@ class watch_call final : public long_call {
   watch_call(const call_context& context, call& c, std::shared_ptr<watch_stream> stream)
       : context_(context)
       , call_(c)
-      , stream_(std::move(stream))
-      , handle_(context.service.node(), stream_) {
-    note_credit();
+      , stream_(std::move(stream)) {
+    note_window();
   }
 
   void take_message(std::string_view message) override {
     call_request(context_, call_, message).parse<pb::WatchRequest>([this](const pb::WatchRequest& r) { take(r); });
   }
-  void fail(const grpc_status& s) override { handle_.end(s); }
-  void cancel() override { handle_.close(); }
+  void fail(const grpc_status& s) override { stream_->fail(s); }
+  void cancel() override { stream_->cancel(); }
   void leader_lost() override {} // the stream notices it itself
-  void left(std::size_t bytes) override {
-    note_credit();
-    handle_.left(bytes);
+  void sent(std::size_t bytes) override {
+    note_window();
+    stream_->sent(bytes);
   }
-  void room_came() override {
-    note_credit();
-    handle_.room_came();
+  void capacity_freed() override {
+    note_window();
+    stream_->capacity_freed();
   }
 
  private:
-  void note_credit() { stream_->window().set_credit(context_.output.transport().window_of(call_.id)); }
+  void note_window() { stream_->set_window(context_.output.transport().window_of(call_.id)); }
 
   void take(const pb::WatchRequest& r) {
     switch (r.request_union_case()) {
@@ -67,7 +66,7 @@ class watch_call final : public long_call {
       return create(create_of(r.create_request()));
     case pb::WatchRequest::kCancelRequest: {
       const std::int64_t which = r.cancel_request().watch_id();
-      return ask(0, which, [which](watch_stream& s) { s.cancel(which); });
+      return ask(0, which, [which](watch_stream& s) { s.cancel_watch(which); });
     }
     case pb::WatchRequest::kProgressRequest:
       return ask(0, std::nullopt, [](watch_stream& s) { s.ask_progress(); });
@@ -103,23 +102,22 @@ class watch_call final : public long_call {
   }
 
   const call_context& context_;
-  call& call_;                                 ///< owns this object
-  const std::shared_ptr<watch_stream> stream_; ///< only for the group's loop
-  stream_handle handle_;
+  call& call_; ///< owns this object
+  const std::shared_ptr<watch_stream> stream_;
 };
 
 } // namespace
 
 std::shared_ptr<long_call> open_watch(const call_context& context, call& c) {
   service& s = context.service;
-  const auto place = s.admission().hold_place(static_cast<std::uint64_t>(c.id), stream_bytes);
-  if (!place) return nullptr;
+  auto slot = s.admission().admit_long_call(static_cast<std::uint64_t>(c.id), stream_bytes);
+  if (!slot) return nullptr;
   const watch_stream::options o{.progress_interval = s.options().progress_interval,
                                 .number = static_cast<unsigned>(c.id) / 2,
                                 .joined_bytes_max = s.options().queue_bytes_max / 2,
                                 .needs_leader = c.head.needs_leader,
                                 .by = c.head.by};
-  auto stream = std::make_shared<watch_stream>(s.outbox(), c.id, *place, context.events, o);
+  auto stream = std::make_shared<watch_stream>(s.outbox(), *std::move(slot), context.events, o);
   s.node().call([stream](node::keyspace&) { stream->begin(); });
   return std::make_shared<watch_call>(context, c, std::move(stream));
 }

@@ -17,8 +17,6 @@ namespace {
 
 /// The memory of a watch besides its key and range_end.
 constexpr std::size_t watch_overhead = 512;
-/// The size of a response besides its events.
-constexpr std::size_t response_overhead = 128;
 /// The time until the next check whether all watches have caught up.
 constexpr auto progress_pause = std::chrono::milliseconds(20);
 /// The id in responses that belong to the stream, not to a watch.
@@ -34,6 +32,7 @@ std::string reason_of(const kv::error& e) {
 
 void watch_stream::begin() {
   node::keyspace& space = the_keyspace();
+  space.assert_here();
   if (space.is_witness())
     return end({grpc_code::unavailable, "etcdserver: this member is a witness, which holds no data to watch"});
   if (!space.corrupt().empty()) return state_lost();
@@ -44,6 +43,7 @@ void watch_stream::begin() {
 }
 
 void watch_stream::ask(std::function<void()> act, std::optional<std::int64_t> cancels) {
+  the_keyspace().assert_here();
   if (turn_.is_free() || (cancels && turn_.is_of(*cancels))) return act();
   turn_.wait(std::move(act));
   if (turn_.waiting() > outbox().session().options.inflight_max / 2)
@@ -78,7 +78,7 @@ void watch_stream::rights_lost() {
 /// It was not the client who ended it.
 void watch_stream::end_watch(std::int64_t id, const std::string& reason) {
   the_keyspace().watching().hub().cancel(watches_.find(id)->second.id);
-  forget(id);
+  watches_.erase(id);
   const auto tell = [this, id, reason] {
     respond({.revision = current(), .id = id, .canceled = true, .reason = reason});
   };
@@ -95,7 +95,7 @@ void watch_stream::create(const watch_create& w) {
   if (!w.range_end.empty() && !kv::below(w.key, w.range_end)) return refuse("mvcc: watcher range is empty");
   if (w.id != 0 && watches_.contains(w.id)) return refuse("mvcc: duplicate watch ID provided on the WatchStream");
   const std::size_t held = w.key.size() + w.range_end.size() + watch_overhead;
-  if (held > outbox().session().memory.watches.left())
+  if (held > outbox().session().shared.watch_bytes.available())
     return refuse("etcdserver: the watches of all clients take as much memory as this member gives them "
                   "(limits.watches_bytes_max)");
   const auto start = revision(static_cast<std::uint64_t>(w.start_revision < 0 ? 1 : w.start_revision));
@@ -110,11 +110,12 @@ void watch_stream::create(const watch_create& w) {
   QUORUMD_INVARIANT(added || added.error().code() == kv::errc::compacted, "the hub takes every watch of some key");
   respond({.revision = current(), .id = id, .created = true});
   if (!added) return respond({.id = id, .canceled = true, .compact_revision = added.error().bound().value()});
-  outbox().session().memory.watches.take(held);
-  ++outbox().session().profile->watches;
-  watches_.emplace(
-      id,
-      watch{.id = *added, .starts = start, .held = held, .progress_notify = w.progress_notify, .fragment = w.fragment});
+  watches_.emplace(id, watch{.id = *added,
+                             .starts = start,
+                             .memory = outbox().session().shared.watch_bytes.reserve(held),
+                             .counted = outbox().session().profile->watches.reserve(1),
+                             .progress_notify = w.progress_notify,
+                             .fragment = w.fragment});
   if (!w.progress_notify || next_progress_ != coro::time_point::max()) return;
   next_progress_ = the_keyspace().now() + interval();
   wake_again();
@@ -126,11 +127,11 @@ std::int64_t watch_stream::name_for(std::int64_t asked) {
   return next_id_++;
 }
 
-void watch_stream::cancel(std::int64_t id) {
+void watch_stream::cancel_watch(std::int64_t id) {
   const auto found = watches_.find(id);
   if (ended() || found == watches_.end()) return;
   the_keyspace().watching().hub().cancel(found->second.id);
-  forget(id);
+  watches_.erase(id);
   respond({.revision = current(), .id = id, .canceled = true});
   if (turn_.is_of(id)) end_turn();
 }
@@ -147,7 +148,7 @@ void watch_stream::respond(const notice& n) {
   if (ended()) return;
   response_header h = header_now(outbox().session().node);
   h.revision = n.revision;
-  say([&](wire::byte_buffer& out) {
+  send([&](wire::byte_buffer& out) {
     return writer_.append(out, [&](auto& m) {
       write_header(m, h);
       m.number(2, static_cast<std::uint64_t>(n.id));
@@ -163,33 +164,31 @@ void watch_stream::respond(const notice& n) {
 
 bool watch_stream::has_room(std::uint64_t tag, std::size_t bytes) {
   const auto id = static_cast<std::int64_t>(tag);
-  return promise(id, bytes, turn_.is_of(id));
+  return try_promise(id, bytes, turn_.is_of(id));
 }
 
 bool watch_stream::has_room_for_part(std::uint64_t tag, std::size_t bytes) {
   const auto id = static_cast<std::int64_t>(tag);
-  if (!promise(id, bytes, true)) return false;
+  if (!try_promise(id, bytes, true)) return false;
   turn_.begin(id);
   return true;
 }
 
-bool watch_stream::promise(std::int64_t id, std::size_t bytes, bool in_parts) {
+bool watch_stream::try_promise(std::int64_t id, std::size_t bytes, bool in_parts) {
   if (!turn_.admits(id) || large_) return false;
-  if (joins_) return true;
-  if (!call_stream::has_room(bytes + response_overhead)) return false;
+  if (joined_memory_) return true;
+  if (!has_capacity(bytes)) return false;
   // A response that has begun must not wait for memory, because such responses could hold all of it.
   if (in_parts && !watches_.find(id)->second.fragment) {
-    joins_ = reserve(options_.joined_bytes_max);
-    return joins_;
+    joined_memory_ = reserve_for_join(options_.joined_bytes_max);
+    return bool(joined_memory_);
   }
-  if (bytes == 0) return true;
-  promised(bytes + response_overhead);
-  outbox().account().expect(bytes);
+  if (bytes != 0) promise(bytes);
   return true;
 }
 
 void watch_stream::deliver(const kv::delivery& d, std::span<const std::uint64_t> tags) {
-  said();
+  clear_promises();
   const std::span<const std::byte> events = encoder_.encode(d);
   for (const std::uint64_t tag : tags) {
     const auto id = static_cast<std::int64_t>(tag);
@@ -205,7 +204,7 @@ void watch_stream::deliver_to(std::int64_t id, watch& w, const kv::delivery& d, 
     if (!join(events, d.events.front().kv.mod_revision)) return wake_again();
     if (d.more) return;
     events = joined_.bytes();
-    outbox().account().expect(events.size());
+    outbox().backpressure().expect(events.size());
   }
   respond({.revision = last.value(), .id = id, .fragment = d.more, .events = events});
   if (in_parts && !d.more) end_turn();
@@ -213,13 +212,14 @@ void watch_stream::deliver_to(std::int64_t id, watch& w, const kv::delivery& d, 
 
 /// False: there are too many events, and no more are taken.
 bool watch_stream::join(std::span<const std::byte> events, revision of) {
+  QUORUMD_INVARIANT(bool(joined_memory_), "events are joined only in reserved memory");
   if (joined_.size() + events.size() > options_.joined_bytes_max) large_ = of;
   if (!large_) joined_.append(events);
   return !large_;
 }
 
 void watch_stream::drop_joined() {
-  if (std::exchange(joins_, false)) outbox().session().memory.joins.give(options_.joined_bytes_max);
+  joined_memory_.release();
   joined_.clear();
 }
 
@@ -232,7 +232,7 @@ void watch_stream::end_turn() {
 
 void watch_stream::cancelled(std::uint64_t tag, revision floor) {
   const auto id = static_cast<std::int64_t>(tag);
-  forget(id);
+  watches_.erase(id);
   const auto tell = [this, id, floor] { respond({.id = id, .canceled = true, .compact_revision = floor.value()}); };
   if (!turn_.admits(id)) return turn_.wait(tell);
   tell();
@@ -248,25 +248,13 @@ std::vector<std::int64_t> watch_stream::sorted_ids() const {
   return ids;
 }
 
-void watch_stream::forget(std::int64_t id) {
-  const auto found = watches_.find(id);
-  outbox().session().memory.watches.give(found->second.held);
-  --outbox().session().profile->watches;
-  watches_.erase(found);
-}
-
-void watch_stream::give_up() {
+void watch_stream::leave_group() {
   node::watches& all = the_keyspace().watching();
   all.forget(*this);
-  for (const std::int64_t id : sorted_ids()) {
-    const watch& w = watches_.at(id);
-    all.hub().cancel(w.id);
-    outbox().session().memory.watches.give(w.held);
-    --outbox().session().profile->watches;
-  }
+  for (const std::int64_t id : sorted_ids()) all.hub().cancel(watches_.at(id).id);
   watches_.clear();
   drop_joined();
-  turn_.go_on(); // has no effect, but each waiting request must return its place
+  turn_.go_on(); // has no effect, but each waiting request must return its slot
 }
 
 void watch_stream::resume() {
@@ -305,7 +293,7 @@ void watch_stream::cancel_too_large() {
   const revision at = *std::exchange(large_, std::nullopt);
   const std::int64_t id = turn_.whose();
   the_keyspace().watching().hub().cancel(watches_.find(id)->second.id);
-  forget(id);
+  watches_.erase(id);
   const std::string why = "etcdserver: the events of revision " + std::to_string(at.value()) +
                           " are too large for one response: watch with fragments";
   respond({.revision = current(), .id = id, .canceled = true, .compact_revision = at.next().value(), .reason = why});
@@ -323,7 +311,7 @@ void watch_stream::answer_progress(coro::time_point now) {
   respond({.revision = current(), .id = no_watch});
 }
 
-/// Only for watches that have caught up and got nothing since the last notification. A round that runs out of room
+/// Only for watches that have caught up and got nothing since the last notification. A round that runs out of capacity
 /// does not wait for more, because events need it. The next round begins with the watches that it left out.
 void watch_stream::send_progress(coro::time_point now) {
   if (!turn_.is_free()) {
@@ -343,7 +331,7 @@ void watch_stream::send_progress(coro::time_point now) {
   if (unnotified_) std::ranges::rotate(due, std::ranges::lower_bound(due, *unnotified_));
   for (const std::int64_t id : due) {
     unnotified_ = id;
-    if (!call_stream::has_room(response_overhead)) break;
+    if (!has_capacity(0)) break;
     unnotified_.reset();
     respond({.revision = latest.value(), .id = id});
   }

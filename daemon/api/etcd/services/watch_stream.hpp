@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/etcd/calls/call_stream.hpp"
+#include "daemon/api/etcd/calls/response_stream.hpp"
 #include "daemon/api/etcd/encoding/event_encoder.hpp"
 #include "daemon/api/etcd/encoding/message_writer.hpp"
 #include "daemon/kv/watch.hpp"
@@ -71,36 +71,36 @@ struct watch_create {
   bool fragment = false;
 };
 
-/// The watches of one call of etcd's Watch. Events that the client does not read are not kept for it. A watch without
-/// room continues later from the history, and is cancelled if that was compacted.
+/// The watches of one call of etcd's Watch. Events that the client does not read are not kept for it. A blocked
+/// watch continues later from the history, and is cancelled if that was compacted.
 ///
 /// The events of one revision may take several deliveries. A watch with `fragment` gets them as a response in parts.
 /// For other watches they are joined here, up to joined_bytes_max. Beyond that the watch is cancelled as if the
 /// revision were compacted. So its client lists the keys again and does not ask for that revision any more.
-class watch_stream final : public call_stream, private node::watch_client {
+class watch_stream final : public response_stream, private node::watch_client {
  public:
   /// progress_interval is the time between progress notifications to a watch without events. Streams add up to a tenth
   /// of it.
   struct options {
     std::chrono::milliseconds progress_interval{600'000};
-    unsigned number = 0;              ///< spreads the streams over that tenth
+    unsigned number = 0; ///< spreads the streams over that tenth
+    std::size_t unsent_bytes_max = std::size_t{4} * 1024 * 1024;
     std::size_t joined_bytes_max = 0; ///< for one revision's events, for a watch without `fragment`
     bool needs_leader = false;        ///< the stream ends if there is no leader for long
     node::credentials_ref by{};       ///< the caller
   };
-  watch_stream(reply_outbox& outbox, std::int32_t id, const node::reply_to& place, event_encoder& events,
-               const options& o)
-      : call_stream(outbox, id, place)
+  watch_stream(reply_outbox& outbox, admission_control::long_call_slot slot, event_encoder& events, const options& o)
+      : response_stream(outbox, std::move(slot), o.unsent_bytes_max)
       , options_(o)
       , encoder_(events) {}
 
   // On the group's loop.
   void begin();
-  /// Runs `act`, which calls create(), cancel() or ask_progress(). It runs at once, or after a response in parts that
-  /// is being sent. If `act` cancels the watch of that response, whose id is `cancels`, it runs at once.
+  /// Runs `act`, which calls create(), cancel_watch() or ask_progress(). It runs at once, or after a response in parts
+  /// that is being sent. If `act` cancels the watch of that response, whose id is `cancels`, it runs at once.
   void ask(std::function<void()> act, std::optional<std::int64_t> cancels = {});
   void create(const watch_create& w);
-  void cancel(std::int64_t id);
+  void cancel_watch(std::int64_t id);
   /// Answers the client's request for progress once all watches have caught up.
   void ask_progress();
 
@@ -108,14 +108,15 @@ class watch_stream final : public call_stream, private node::watch_client {
   struct watch {
     kv::watch_id id;
     revision starts; ///< 0: at the current revision
-    std::size_t held = 0;
+    reservation memory;
+    reservation counted; ///< among the watches of its client
     bool progress_notify = false;
     bool fragment = false;
     bool quiet = true; ///< nothing was sent since the last progress notification
   };
 
-  // call_stream
-  void give_up() override;
+  // response_stream
+  void leave_group() override;
   void resume() override;
   // kv::watch_sink
   [[nodiscard]] bool has_room(std::uint64_t tag, std::size_t bytes) override;
@@ -145,15 +146,16 @@ class watch_stream final : public call_stream, private node::watch_client {
   [[nodiscard]] kv::result<void> allows(std::string_view key, std::string_view range_end);
   void end_watch(std::int64_t id, const std::string& reason);
   [[nodiscard]] std::int64_t name_for(std::int64_t asked);
-  /// False: there is no room for so many bytes of events.
-  [[nodiscard]] bool promise(std::int64_t id, std::size_t bytes, bool in_parts);
+  /// False: so many bytes of events must wait.
+  [[nodiscard]] bool try_promise(std::int64_t id, std::size_t bytes, bool in_parts);
   void deliver_to(std::int64_t id, watch& w, const kv::delivery& d, std::span<const std::byte> events);
   [[nodiscard]] bool join(std::span<const std::byte> events, revision of);
   void drop_joined();
   void end_turn();
   [[nodiscard]] std::vector<std::int64_t> sorted_ids() const;
-  void forget(std::int64_t id);
+
   void cancel_too_large();
+
   void answer_progress(coro::time_point now);
   void send_progress(coro::time_point now);
   void wake_again();
@@ -169,9 +171,9 @@ class watch_stream final : public call_stream, private node::watch_client {
   response_turn turn_;
   wire::byte_buffer joined_{0};   ///< events that are being joined for the current watch
   std::optional<revision> large_; ///< a revision with too many events for the current watch, which must be cancelled
-  bool joins_ = false;            ///< the memory for joined_ is reserved
+  reservation joined_memory_;
   bool progress_asked_ = false;
-  std::optional<std::int64_t> unnotified_; ///< the first watch whose progress notification found no room
+  std::optional<std::int64_t> unnotified_; ///< the first watch whose progress notification had to wait
   coro::time_point ask_again_ = coro::time_point::max();
   coro::time_point next_progress_ = coro::time_point::max();
 };

@@ -9,9 +9,9 @@
 #include <cstddef>
 #include <string>
 
-namespace quorumd::api {
+namespace quorumd::api::etcd {
 
-/// The current request of an HTTP/1.1 connection and its response. The connection and its call_transport share it.
+/// The current request of an HTTP/1.1 connection and its response. The connection and its http1_calls share it.
 /// Belongs to the connection's loop.
 struct http_exchange {
   class transport {
@@ -22,6 +22,8 @@ struct http_exchange {
     virtual void end_input() = 0;
     /// Reads and writes nothing more.
     virtual void abort() = 0;
+    /// See carrier::run().
+    virtual void spawn(coro::task<void> t) = 0;
 
    protected:
     ~transport() = default;
@@ -59,4 +61,4 @@ struct http_exchange {
   bool pending = false;                        ///< the connection takes no further request until finish()
 };
 
-} // namespace quorumd::api
+} // namespace quorumd::api::etcd

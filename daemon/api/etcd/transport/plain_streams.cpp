@@ -33,12 +33,12 @@ void begin_response(http2::multiplexer& http2, std::int32_t id, const http_respo
   http2.begin_answer(id, fields);
 }
 
-plain_streams::plain_streams(service& s, http2::multiplexer& http2, const http_routes::factory& make_routes,
+plain_streams::plain_streams(service& s, http2::multiplexer& http2, const http_router::helpers& helpers,
                              std::function<void()> flush)
     : service_(s)
     , http2_(http2)
     , flush_(std::move(flush))
-    , routes_(make_routes(s, *this)) {}
+    , routes_(s, *this, helpers) {}
 
 void plain_streams::begin(std::int32_t id, const routed_request& asked, bool shares_body) {
   if (held_bytes_ + held_by(asked) > plain_bytes_max) return http2_.reset(id, http2::error_code::refused_stream);
@@ -50,7 +50,7 @@ void plain_streams::data(std::int32_t id, std::size_t bytes) {
   const auto found = streams_.find(id);
   if (found == streams_.end() || found->second.whole) return;
   found->second.body_bytes += bytes;
-  if (found->second.body_bytes <= http_routes::body_bytes_max) return;
+  if (found->second.body_bytes <= plain_body_bytes_max) return;
   found->second.whole = true;
   respond(id, {413, "text/plain", "body limit exceeded\n"});
 }
@@ -68,26 +68,26 @@ void plain_streams::closed(std::int32_t id) {
   held_bytes_ -= held_by(found->second.asked);
   streams_.erase(found);
   waiting_.erase(id);
-  routes_->cancel(id);
+  routes_.cancel(id);
 }
 
 void plain_streams::serve_waiting() {
-  while (!waiting_.empty() && service_.budget().may_ask() && service_.admission().has_place()) {
+  while (!waiting_.empty() && service_.admission().has_memory() && service_.admission().has_slot()) {
     const std::int32_t id = waiting_.extract(waiting_.begin()).value();
     const routed_request asked = streams_.at(id).asked; // the response may close the stream
-    routes_->serve(id, asked);
+    routes_.serve(id, asked);
   }
 }
 
 void plain_streams::stop() {
   stopped_ = true;
   for (const std::int32_t id : std::exchange(waiting_, {})) http2_.reset(id, http2::error_code::refused_stream);
-  for (const auto& [id, s] : streams_) routes_->cancel(id);
+  for (const auto& [id, s] : streams_) routes_.cancel(id);
 }
 
-void plain_streams::add_late(std::vector<std::int32_t>& to, coro::time_point now, coro::duration patience) const {
+void plain_streams::add_late(std::vector<std::int32_t>& to, coro::time_point now, coro::duration timeout) const {
   for (const auto& [id, s] : streams_)
-    if (!s.whole && now - s.since >= patience) to.push_back(id);
+    if (!s.whole && now - s.since >= timeout) to.push_back(id);
 }
 
 void plain_streams::respond(std::int32_t id, const http_response& r) {

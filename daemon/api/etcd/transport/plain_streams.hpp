@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/api/http/http_response.hpp"
-#include "daemon/api/http/http_routes.hpp"
+#include "daemon/api/http/http_router.hpp"
 #include "daemon/api/session/service.hpp"
 #include "wire/http2/multiplexer.hpp"
 
@@ -22,14 +22,14 @@ void begin_response(http2::multiplexer& http2, std::int32_t id, const http_respo
                     std::optional<std::size_t> length = std::nullopt);
 
 /// Carries the plain requests of an HTTP/2 connection to its routes, and their responses back. Complete requests wait
-/// here while the client has no room for answers. Belongs to the connection's loop.
-class plain_streams final : private http_routes::responder {
+/// here while the client has no budget for answers. Belongs to the connection's loop.
+class plain_streams final : private http_responder {
  public:
   /// `flush` is called after each response.
-  plain_streams(service& s, http2::multiplexer& http2, const http_routes::factory& make_routes,
+  plain_streams(service& s, http2::multiplexer& http2, const http_router::helpers& helpers,
                 std::function<void()> flush);
 
-  [[nodiscard]] http_routes& routes() const { return *routes_; }
+  [[nodiscard]] http_router& routes() { return routes_; }
 
   /// Takes the stream, whose headers are complete. Resets it if the connection has too many plain requests.
   void begin(std::int32_t id, const routed_request& asked, bool shares_body);
@@ -38,12 +38,12 @@ class plain_streams final : private http_routes::responder {
   void whole(std::int32_t id);
   void closed(std::int32_t id);
 
-  /// Serves complete requests while there is room. The caller must submit the service's requests afterwards.
+  /// Serves complete requests while the budget allows it. The caller must submit the service's requests afterwards.
   void serve_waiting();
   /// The reader has ended. Refuses the requests that wait, and ends those that last.
   void stop();
   /// Adds the streams whose request is still incomplete after so long.
-  void add_late(std::vector<std::int32_t>& to, coro::time_point now, coro::duration patience) const;
+  void add_late(std::vector<std::int32_t>& to, coro::time_point now, coro::duration timeout) const;
 
  private:
   struct stream {
@@ -54,17 +54,17 @@ class plain_streams final : private http_routes::responder {
     bool whole = false; ///< the request is complete, or was answered early
   };
 
-  // http_routes::responder
+  // http_responder
   void respond(std::int32_t id, const http_response& r) override;
   [[nodiscard]] bool is_awaited(std::int32_t id) const override { return streams_.contains(id); }
   void will_last(std::int32_t id) override {
-    if (stopped_) routes_->cancel(id);
+    if (stopped_) routes_.cancel(id);
   }
 
   service& service_;
   http2::multiplexer& http2_;
   const std::function<void()> flush_;
-  const std::unique_ptr<http_routes> routes_;
+  http_router routes_;
   std::map<std::int32_t, stream> streams_;
   std::set<std::int32_t> waiting_;
   std::size_t held_bytes_ = 0; ///< by streams_

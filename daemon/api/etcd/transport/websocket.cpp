@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-namespace quorumd::api {
+namespace quorumd::api::etcd {
 namespace {
 
 // Beast's websocket::stream needs a socket of its own, and Beast has no public interface for frames.
@@ -270,4 +270,4 @@ std::string websocket::accept_of(std::string_view key) {
   return {reinterpret_cast<const char*>(coded.data()), static_cast<std::size_t>(length)};
 }
 
-} // namespace quorumd::api
+} // namespace quorumd::api::etcd

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorumd::api {
+namespace quorumd::api::etcd {
 
 /// The server's side of a WebSocket (RFC 6455), without I/O. receive() takes the client's bytes and passes on its
 /// messages. The frames for the client wait until move_output_to().
@@ -56,4 +56,4 @@ class websocket {
   bool closed_ = false; ///< the close frame is written, which must be the last one
 };
 
-} // namespace quorumd::api
+} // namespace quorumd::api::etcd

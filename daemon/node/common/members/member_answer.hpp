@@ -18,6 +18,7 @@ struct admin_answer {
   wire::request_errc error = wire::request_errc::none;
   std::string text{}; ///< why, and what to do
   Reply reply{};
+  client::error_detail detail = client::error_detail::none;
 };
 
 using member_answer = admin_answer<client::members_reply>;

@@ -9,6 +9,7 @@
 #include "daemon/protocol/cluster_status.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace quorumd::node {
@@ -79,8 +80,8 @@ std::string member_admin::lag_of(node_id learner) const {
   return bytes > caught_up_bytes ? "is " + std::to_string(bytes >> 20) + " MiB behind" : std::string();
 }
 
-member_answer member_admin::refusal(request_errc error, const std::string& text) const {
-  return {.error = error, .text = text, .reply = now()};
+member_answer member_admin::refusal(request_errc error, const std::string& text, client::error_detail detail) const {
+  return {.error = error, .text = text, .reply = now(), .detail = detail};
 }
 
 /// Only the leader decides, because a node that lags may not know of a removal. The node becomes a learner, because its
@@ -265,9 +266,9 @@ member_admin::plan member_admin::plan_of(const client::member_change& c) const {
   else if (p.next.members.voters.empty())
     p.refusal = "no voter would be left; to end a cluster, stop its nodes";
   else if (std::string loss = discards_other_history(c, in_force_, &context_.outside.transport); !loss.empty())
-    p.refusal = std::move(loss);
+    std::tie(p.refusal, p.detail) = std::pair(std::move(loss), client::error_detail::force_discards_data);
   else if (p.refusal = too_old(c, p.next); p.refusal.empty() && !c.force)
-    p.refusal = unsafe(p.next);
+    std::tie(p.refusal, p.detail) = std::pair(unsafe(p.next), client::error_detail::force_risks_majority);
   return p;
 }
 
@@ -280,7 +281,7 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
     return done(refusal(request_errc::refused,
                         "another membership change is in progress: 'quorumd member list' shows when it is over"));
   plan p = plan_of(c);
-  if (!p.refusal.empty()) return done(refusal(p.error, p.refusal));
+  if (!p.refusal.empty()) return done(refusal(p.error, p.refusal, p.detail));
   if (c.force || p.next.members.voters == in_force_.members.voters)
     return propose(std::move(p.next), deadline, std::move(done));
   incarnations_.repeat_own(); // a log without room for it has uncommitted entries, which show the same
@@ -300,19 +301,19 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
 }
 
 void member_admin::follow_probe(coro::time_point now_is) {
-  const auto refuse = [this](request_errc error, const std::string& text) {
-    std::exchange(probe_, std::nullopt)->done(refusal(error, text));
+  const auto refuse = [this](request_errc error, const std::string& text, client::error_detail detail = {}) {
+    std::exchange(probe_, std::nullopt)->done(refusal(error, text, detail));
   };
   if (const raft::soft_state soft = context_.core.soft(); soft.role != raft::role::leader || soft.term != probe_->term)
     return refuse(request_errc::not_leader, "only the leader changes the members");
   if (now_is >= probe_->deadline) return refuse(request_errc::timeout, "the time was up before the leader came to it");
   plan p = plan_of(probe_->change);
-  if (!p.refusal.empty()) return refuse(p.error, p.refusal);
+  if (!p.refusal.empty()) return refuse(p.error, p.refusal, p.detail);
   if (const std::string why = unsafe(p.next, probe_->index); why.empty()) {
     probe passed = *std::exchange(probe_, std::nullopt);
     propose(std::move(p.next), passed.deadline, std::move(passed.done));
   } else if (now_is >= probe_->refused_at) {
-    refuse(request_errc::refused, why);
+    refuse(request_errc::refused, why, client::error_detail::force_risks_majority);
   }
 }
 

@@ -78,6 +78,7 @@ class member_admin {
     std::string refusal;
     wire::request_errc error = wire::request_errc::refused;
     roster next;
+    client::error_detail detail = client::error_detail::none;
   };
   [[nodiscard]] client::members_reply now() const { return members_.listed(members_.newest()); }
   [[nodiscard]] std::string lag_of(node_id learner) const;
@@ -95,7 +96,8 @@ class member_admin {
   [[nodiscard]] bool under_way() const;
   [[nodiscard]] bool alive(node_id id) const;
   [[nodiscard]] bool is_client_address(const std::string& address) const;
-  [[nodiscard]] member_answer refusal(wire::request_errc error, const std::string& text) const;
+  [[nodiscard]] member_answer refusal(wire::request_errc error, const std::string& text,
+                                      client::error_detail detail = {}) const;
   void note_progress(waiter& w, coro::time_point now) const;
   [[nodiscard]] std::optional<member_answer> outcome(const waiter& w, coro::time_point now) const;
   void name_newcomers(roster& next) const;

@@ -20,8 +20,7 @@ std::string discards_other_history(const client::member_change& c, const roster&
   wire::absence_map absent = streams->absent();
   for (const client::member_spec& m : c.members)
     if (const wire::absence& a = absent[members.find(m.name)]; a.why == wire::absence::cause::split)
-      return "the other members lack the data of " + m.name + ", because " + a.reason +
-             "; --force continues without that data";
+      return "the other members lack the data of " + m.name + ", because " + a.reason;
   return {};
 }
 
@@ -31,14 +30,12 @@ std::string lacks_majority(const voter_census& v) {
   const std::string start = "of the " + std::to_string(voters) + " voters there would be, ";
   if (v.sound.size() + v.lagging.size() > voters / 2)
     return start + "the majority needs " + joined(v.lagging) +
-           ", whose log lags by seconds: writes could stop. Wait, or repair the disk first; --force does it all the "
-           "same";
+           ", whose log lags by seconds: writes could stop. Wait, or repair the disk first";
   std::vector<std::string> live = v.sound;
   live.insert(live.end(), v.lagging.begin(), v.lagging.end());
   return start + std::to_string(live.size()) + (live.size() == 1 ? " answers (" : " answer (") +
          (live.empty() ? "none" : joined(live)) + ", not " + joined(v.silent) +
-         "): no majority, so nothing could be written. Start what is missing or add others first; --force does it all "
-         "the same";
+         "): no majority, so nothing could be written. Start what is missing or add others first";
 }
 
 } // namespace quorumd::node

@@ -130,14 +130,15 @@ relayed_receiver from_relay(member_receiver done) {
     if (const auto* members = std::get_if<client::members_reply>(&r))
       return done({.error = request_errc::none, .text = {}, .reply = *members});
     if (const auto* e = std::get_if<client::client_error>(&r))
-      return done({.error = e->code, .text = std::string(e->text), .reply = {}});
+      return done({.error = e->code, .text = std::string(e->text), .detail = e->detail});
     done({.error = request_errc::unknown, .text = "the leader answered another question", .reply = {}});
   };
 }
 
 member_receiver to_relay(relayed_receiver done) {
   return [done = std::move(done)](const member_answer& a) {
-    done(a.error == request_errc::none ? relayed_reply(a.reply) : relay_error(a.error, a.text));
+    done(a.error == request_errc::none ? relayed_reply(a.reply)
+                                       : client::client_error{.code = a.error, .text = a.text, .detail = a.detail});
   };
 }
 

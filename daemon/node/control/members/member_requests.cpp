@@ -71,8 +71,7 @@ void member_requests::change_here(const client::member_change& c, const credenti
   // The leader decides. Other members change nothing, and their answer says so.
   if (!context_.leads()) return admin_.change(c, deadline, std::move(done));
   const auto decided = [this, c, by, deadline, done = std::move(done)](const verdict& v) {
-    if (v && is_unproven_among_tenants(context_.state.store(), by))
-      return done({.error = request_errc::refused, .text = only_for_operators, .reply = {}});
+    if (v && is_unproven_among_tenants(context_.state.store(), by)) return done(only_for_operators<member_answer>());
     if (v) return admin_.change(c, deadline, with_audit(by, audit_of(c), done));
     if (!v.refusal) return done({.error = v.undecided, .text = describe(v.undecided), .reply = {}});
     done({.error = request_errc::denied, .text = v.refusal->message(), .reply = {}});
@@ -83,8 +82,7 @@ void member_requests::change_here(const client::member_change& c, const credenti
 void member_requests::transfer_leadership(const client::leader_transfer& t, at_follower how, const credentials_ref& by,
                                           coro::time_point deadline, member_receiver done) {
   done = with_audit(by, {.action = "leader transfer", .object = t.to}, std::move(done));
-  if (is_unproven_among_tenants(context_.state.store(), by))
-    return done({.error = request_errc::refused, .text = only_for_operators, .reply = {}});
+  if (is_unproven_among_tenants(context_.state.store(), by)) return done(only_for_operators<member_answer>());
   const node_id leader = relaying_leader(how);
   if (!leader) return transfer_here(t, deadline, std::move(done));
   const auto answered = [this, t, deadline, done = std::move(done)](const member_answer& a) {

@@ -101,16 +101,6 @@ TEST_CASE("guests: their incomplete requests leave half of the memory for reques
   CHECK(comes_true([&] { return r.rig.held_bytes() <= before; }));
 }
 
-TEST_CASE("guests: made-up tokens leave a quarter of the memory for requests") {
-  api::shared_pool pool(4000);
-  pool.take(2500);
-  CHECK(pool.left_for_guests() == 0);
-  CHECK(pool.left_for_examined() == 500);
-  pool.take(600);
-  CHECK(pool.left_for_examined() == 0);
-  CHECK(pool.left() == 900);
-}
-
 TEST_CASE("guests: their connections make room when places are scarce") {
   rights_rig r({}, {}, {.clients_max = 16, .local_clients_more = 0});
   REQUIRE(r.put("k", r.u).ok());

@@ -1,4 +1,4 @@
-#include "daemon/api/etcd/calls/json_call.hpp"
+#include "daemon/api/etcd/encoding/json_codec.hpp"
 #include "tests/daemon/api/etcd/grpc_client.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"

@@ -1,4 +1,4 @@
-#include "daemon/api/etcd/calls/json_call.hpp"
+#include "daemon/api/etcd/encoding/json_codec.hpp"
 
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
 #include "tests/daemon/api/etcd/grpc_client.hpp"
@@ -65,7 +65,7 @@ node_rig::options impatient(std::size_t loops) {
 
 /// The messages from a text that arrives in pieces.
 std::vector<std::string> messages_of(method what, std::string_view text, std::size_t piece) {
-  json_call call(what);
+  json_codec call(what);
   std::string made;
   for (std::size_t i = 0; i < text.size(); i += piece)
     REQUIRE(call.take(std::as_bytes(std::span(text.substr(i, piece))), made));
@@ -81,7 +81,7 @@ std::vector<std::string> messages_of(method what, std::string_view text, std::si
 }
 
 std::string complaint_about(method what, std::string_view text) {
-  json_call call(what);
+  json_codec call(what);
   std::string made;
   if (!call.take(std::as_bytes(std::span(text)), made) || !call.finish(made)) return call.wrong();
   return {};

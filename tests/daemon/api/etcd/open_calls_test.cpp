@@ -1,5 +1,4 @@
 #include "daemon/api/etcd/calls/open_calls.hpp"
-#include "daemon/api/etcd/transport/json_gateway.hpp"
 #include "daemon/api/http/http_router.hpp"
 #include "tests/daemon/api/etcd/served_rig.hpp"
 
@@ -29,39 +28,39 @@ namespace pb = etcdserverpb;
 namespace {
 
 class bare_connection final : private api::connection_events,
-                              private api::http_routes::responder,
-                              private api::etcd::carrier {
+                              private api::http_responder,
+                              private api::etcd::carrier,
+                              private api::etcd::message_sink {
  public:
   static constexpr std::size_t replies_max = std::size_t{32} << 20;
 
   explicit bare_connection(node_rig& rig)
-      : memory_(2 * replies_max, replies_max)
+      : shared_({.connections = 1, .requests = 100, .queue_bytes = 2 * replies_max, .watch_bytes = replies_max})
       , neighbours_(rig.home())
-      , service_({rig.home(), rig.the_node().the_group(), limiter_, memory_, measured_, neighbours_, nobody_,
+      , service_({rig.home(), rig.the_node().the_group(), shared_, measured_, neighbours_, nobody_,
                   std::make_shared<api::client_profile>(client::client_row(), kv::keyspace_id(), false)},
                  {}, *this, "client")
       , calls_(service_, *this, routes_, events_) {}
 
   [[nodiscard]] api::service& the_service() { return service_; }
-  [[nodiscard]] api::shared_memory& memory() { return memory_; }
+  [[nodiscard]] api::pool& replies() { return shared_.reply_bytes; }
   [[nodiscard]] api::etcd::open_calls& calls() { return calls_; }
 
   /// Begins a call with one message. `whole`: the request ends there.
   void ask(std::int32_t id, api::etcd::method what, const google::protobuf::MessageLite& m, bool whole = true) {
     service_.read_at(service_.loop().now());
-    calls_.begin(id).what = what;
+    calls_.begin(id, *this).what = what;
     unsent_[id] = 0;
     const std::string message = grpc_client::framed(m);
-    calls_.data(id, std::as_bytes(std::span(message)));
-    if (whole) calls_.whole(id);
+    calls_.receive(id, std::as_bytes(std::span(message)), whole);
     calls_.end_of_read();
     service_.submit();
   }
   void range(std::int32_t id, const pb::RangeRequest& r) { ask(id, api::etcd::method::range, r); }
   /// Everything that the connection has of the answer leaves, and the next page is requested.
   void send(std::int32_t id) {
-    calls_.left(id, std::exchange(unsent_[id], 0));
-    calls_.take_left();
+    calls_.sent(id, std::exchange(unsent_[id], 0));
+    calls_.resume_waiting();
     service_.submit();
   }
   [[nodiscard]] std::size_t unsent(std::int32_t id) { return unsent_[id]; }
@@ -74,30 +73,30 @@ class bare_connection final : private api::connection_events,
   [[nodiscard]] bool is_awaited(std::int32_t) const override { return false; }
   void will_last(std::int32_t) override {}
 
-  void replies_came() override {
-    service_.budget().left(calls_.take_replies().bytes);
-    static_cast<void>(calls_.look(service_.loop().now())); // before any of it can leave
+  void replies_arrived() override {
+    calls_.take_replies().memory.release();
+    service_.reply_bytes_freed();
+    static_cast<void>(calls_.check_deadlines(service_.loop().now())); // before any of it can leave
   }
-  void room_came() override {}
+  void capacity_freed() override {}
 
   [[nodiscard]] bool is_open(std::int32_t id) const override { return unsent_.contains(id); }
-  void answer(std::int32_t id, std::span<const std::byte> message) override { unsent_[id] += message.size(); }
-  void add(std::int32_t id, std::span<const std::byte> piece) override { unsent_[id] += piece.size(); }
+  void send(std::int32_t id, std::span<const std::byte> message) override { unsent_[id] += message.size(); }
+  void send_piece(std::int32_t id, std::span<const std::byte> piece) override { unsent_[id] += piece.size(); }
   void end(std::int32_t id, const grpc_status& s) override { ends_[id].push_back(s); }
   void cut_off(std::int32_t, const grpc_status& s) override { cut_off_with_ = s; }
-  void no_place() override {}
-  void run(coro::task<void>) override {}
-  void said() override {}
 
-  api::request_limiter limiter_{100};
-  api::shared_memory memory_;
+  void run(coro::task<void>) override {}
+  void flush() override {}
+
+  api::shared_budget shared_;
   api::session_metrics measured_;
   api::etcd::event_encoder events_;
   api::loop_clients neighbours_;
   api::observer nobody_;
   api::service service_;
   api::etcd::known_paths paths_{service_.options().etcd};
-  api::http_router routes_{service_, *this, paths_, {}};
+  api::http_router routes_{service_, *this, {.paths = paths_}};
   api::etcd::open_calls calls_;
   std::map<std::int32_t, std::size_t> unsent_;
   std::map<std::int32_t, std::vector<grpc_status>> ends_;
@@ -156,10 +155,8 @@ TEST_CASE("open calls: a client's time begins with the page that it waited for")
   bare_rig r;
   r.on_loop([&] { r.connection->range(1, all_keys()); });
   REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->unsent(1) != 0; }); }));
-  r.on_loop([&] {
-    r.connection->memory().replies.take(bare_connection::replies_max);
-    r.connection->send(1);
-  });
+  api::reservation of_others = r.connection->replies().reserve(bare_connection::replies_max);
+  r.on_loop([&] { r.connection->send(1); });
   std::this_thread::sleep_for(1100ms);
   const auto page_came = [&] {
     return r.on_loop([&] {
@@ -168,12 +165,12 @@ TEST_CASE("open calls: a client's time begins with the page that it waited for")
     });
   };
   CHECK_FALSE(page_came());
-  r.on_loop([&] { r.connection->memory().replies.give(std::size_t{1} << 20); }); // the memory stays nearly full
+  of_others.shrink(std::size_t{1} << 20); // the memory stays nearly full
   REQUIRE(comes_true(page_came));
   r.on_loop([&] {
-    CHECK(r.connection->memory().replies.nearly_full());
+    CHECK(r.connection->replies().is_nearly_full());
     CHECK_FALSE(r.connection->cut_off_with().has_value());
-    r.connection->memory().replies.give(bare_connection::replies_max - (std::size_t{1} << 20));
+    of_others.release();
     r.connection->calls().closed(1);
   });
 }
@@ -210,8 +207,8 @@ TEST_CASE("open calls: a node that stops refuses the calls that wait for their t
   r.on_loop([&] {
     bare_connection& c = *r.connection;
     c.ask(under_way, method::put, put_request("early", "1"));
-    const std::size_t unread = c.the_service().options().queue_bytes_max;
-    c.the_service().budget().holds(unread); // the client has no room, so further messages wait
+    // The client's budget is used up, so further messages wait.
+    api::reservation unread = c.the_service().budget().reply_bytes.reserve(c.the_service().options().queue_bytes_max);
     c.ask(watch, method::watch, pb::WatchRequest(), false);
     c.ask(waiting_put, method::put, put_request("late", "1"));
     c.ask(waiting_renewal, method::lease_keep_alive, pb::LeaseKeepAliveRequest(), false);
@@ -224,7 +221,7 @@ TEST_CASE("open calls: a node that stops refuses the calls that wait for their t
     CHECK(c.calls().settled());
     CHECK(c.ends(waiting_put).size() == 1);
     CHECK(c.ends(waiting_renewal).size() == 1);
-    c.the_service().budget().left(unread);
+    unread.release();
     c.send(waiting_put); // a call that still waited would be passed on now
   });
   REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->the_service().admission().idle(); }); }));

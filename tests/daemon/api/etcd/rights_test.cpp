@@ -1,5 +1,5 @@
-#include "daemon/api/etcd/calls/json_call.hpp"
 #include "daemon/api/etcd/calls/methods.hpp"
+#include "daemon/api/etcd/encoding/json_codec.hpp"
 #include "tests/daemon/api/etcd/rights_rig.hpp"
 #include "tests/support/every_call.hpp"
 

@@ -1,14 +1,12 @@
 #pragma once
 
-#include "daemon/api/etcd/calls/json_call.hpp"
 #include "daemon/api/etcd/calls/open_calls.hpp"
 #include "daemon/api/etcd/transport/plain_streams.hpp"
-#include "daemon/api/http/http_routes.hpp"
+#include "daemon/api/http/http_router.hpp"
 #include "daemon/api/session/connection.hpp"
 #include "wire/http2/multiplexer.hpp"
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -18,30 +16,33 @@ namespace quorumd::api::etcd {
 
 /// A connection that speaks HTTP/2. Each stream is a call of etcd's API, in gRPC or in JSON, or a plain request such as
 /// a health check.
-class grpc_connection final : public connection, private http2::multiplexer::handler, private carrier {
+class http2_connection final : public connection,
+                               private http2::multiplexer::handler,
+                               private carrier,
+                               private message_sink,
+                               private json_framing {
  public:
   /// `begun` has the bytes that were read before. All connections share the encoder.
-  grpc_connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
-                  observer& watcher, const http_routes::factory& make_routes, event_encoder& events,
-                  std::span<const std::byte> begun);
-  ~grpc_connection() override;
+  http2_connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
+                   observer& watcher, const http_router::helpers& helpers, event_encoder& events,
+                   std::span<const std::byte> begun);
 
   void stop_reading() override;
 
  private:
   // connection
   [[nodiscard]] coro::task<bool> read_once() override;
-  answered take_replies() override;
+  reply_batch take_replies() override { return calls_.take_replies(); }
   [[nodiscard]] bool all_made() const override { return broken() || (calls_.settled() && !http2_.wants_to_send()); }
-  void take_left() override;
+  void resume_waiting() override;
   // A client that takes no answers must still be able to open its HTTP/2 windows.
   [[nodiscard]] bool reads_always() const override { return true; }
-  void make_more() override;
-  void sent(std::size_t bytes) override;
-  void drop_replies() override;
+  void fill_output() override;
+  [[nodiscard]] std::size_t held_back_bytes() const override { return http2_.unsent(); }
+  void drop_held_back() override;
   void reading_ended() override;
   [[nodiscard]] bool is_held_up() override { return http2_.is_held_up(); }
-  [[nodiscard]] std::string complaint(coro::time_point now) override;
+  [[nodiscard]] std::string close_reason(coro::time_point now) override;
 
   // http2::multiplexer::handler
   void stream_begun(std::int32_t id) override;
@@ -57,37 +58,25 @@ class grpc_connection final : public connection, private http2::multiplexer::han
 
   // carrier
   [[nodiscard]] bool is_open(std::int32_t id) const override { return http2_.is_open(id); }
-  void answer(std::int32_t id, std::span<const std::byte> message) override;
-  void add(std::int32_t id, std::span<const std::byte> piece) override;
+  [[nodiscard]] std::size_t window_of(std::int32_t id) const override { return http2_.window_of(id); }
+  void run(coro::task<void> t) override { connection::run(std::move(t)); }
+  void flush() override;
+
+  // message_sink
+  void send(std::int32_t id, std::span<const std::byte> message) override;
+  void send_piece(std::int32_t id, std::span<const std::byte> piece) override { send(id, piece); }
   void end(std::int32_t id, const grpc_status& s) override;
   void cut_off(std::int32_t id, const grpc_status& s) override;
-  [[nodiscard]] std::size_t window_of(std::int32_t id) const override { return http2_.window_of(id); }
   [[nodiscard]] bool take_back(std::int32_t id) override;
-  void no_place() override { watcher().too_many(remote()); }
-  void run(coro::task<void> t) override { connection::run(std::move(t)); }
-  void said() override;
 
-  /// The additional state of a call in JSON.
-  struct json_stream {
-    json_call json;
-    std::string cors_origin;    ///< see headers_of()
-    coro::time_point since{};   ///< when the last bytes of the request arrived
-    std::size_t text_bytes = 0; ///< bytes of incomplete JSON that the service counts
-    answer_parts parts{};       ///< the parts of the answer
-  };
+  // json_framing
+  void send_text(const json_call& c, std::string_view text, bool is_piece) override;
+  void end_text(const json_call& c, const std::optional<json_failure>& error) override;
+  void abort_text(const json_call& c, std::string_view why) override;
 
   [[nodiscard]] bool feed(std::span<const std::byte> bytes);
   void note_route(std::string_view name, std::string_view value);
-  /// Null: the call is not in JSON.
-  [[nodiscard]] json_stream* find_json(std::int32_t id);
-  void take_json(std::int32_t id, json_stream& r, std::span<const std::byte> bytes, bool whole);
-  void send_json(std::int32_t id, const json_stream& r, unsigned status, std::string_view text);
-  void end_json(std::int32_t id, const json_stream& r, const grpc_status& s);
-  void hold_text(json_stream& r, std::size_t bytes);
-  /// Appends the frames that may be sent to out().
-  void pump();
-  /// Tells the service how many bytes this client's answers take.
-  void recount();
+  void add_text(const json_call& c, unsigned status, std::string_view text);
 
   http2::multiplexer http2_;
   plain_streams plain_;
@@ -98,7 +87,7 @@ class grpc_connection final : public connection, private http2::multiplexer::han
   call_head known_head_;
   routed_request known_asked_;
   std::string known_token_;
-  std::map<std::int32_t, json_stream> json_;
+
   bool receiving_ = false; ///< http2_ is handling input, so no stream may be closed
   bool knows_agent_ = false;
   bool stopping_ = false; ///< the node stops

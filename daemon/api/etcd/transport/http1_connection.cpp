@@ -1,13 +1,13 @@
-#include "daemon/api/etcd/transport/http_connection.hpp"
+#include "daemon/api/etcd/transport/http1_connection.hpp"
 
 #include "wire/http1/target.hpp"
 
 #include <utility>
 
-namespace quorumd::api {
+namespace quorumd::api::etcd {
 namespace {
 
-constexpr std::size_t read_room = std::size_t{16} * 1024;
+constexpr std::size_t http1_read_bytes = std::size_t{16} * 1024;
 /// The id of every plain request, because one at a time is under way.
 constexpr std::int32_t only_plain_id = 0;
 
@@ -24,21 +24,20 @@ routed_request routed(const http1::server& http) {
 
 } // namespace
 
-http_connection::http_connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
-                                 observer& watcher, const http_routes::factory& make_routes,
-                                 const etcd_gateway::factory& make_gateway, std::span<const std::byte> begun)
+http1_connection::http1_connection(const session_resources& p, std::unique_ptr<coro::stream> s,
+                                   const session_options& o, observer& watcher, const http_router::helpers& helpers,
+                                   event_encoder& events, std::span<const std::byte> begun)
     : connection(p, std::move(s), o, watcher)
-    , routes_(make_routes(the_service(), *this))
-    , gateway_(make_gateway(the_service(), *this, *routes_))
-    , exchange_(p.loop, out(), gateway_->text_bytes_max(), *this)
-    , calls_(exchange_, *gateway_) {
+    , routes_(the_service(), *this, helpers)
+    , exchange_(p.loop, out(), json_call::text_bytes_max(o), *this)
+    , calls_(the_service(), exchange_, routes_, events) {
   the_service().read_at(since());
   http_.input().append(begun);
 }
 
-coro::task<bool> http_connection::read_once() {
+coro::task<bool> http1_connection::read_once() {
   // While a client's answers or requests take all its memory, nothing more is read from it.
-  if ((exchange_.pending && !lasts()) || !the_service().budget().may_ask()) {
+  if ((exchange_.pending && !lasts()) || !the_service().admission().has_memory()) {
     co_await exchange_.may_read.wait();
     co_return true;
   }
@@ -48,8 +47,8 @@ coro::task<bool> http_connection::read_once() {
     co_return good;
   }
   if (!wants_input()) co_return false;
-  std::byte* const room = http_.input().prepare(read_room);
-  auto reading = read_into({room, read_room});
+  std::byte* const room = http_.input().prepare(http1_read_bytes);
+  auto reading = read_into({room, http1_read_bytes});
   const auto n = co_await std::move(reading);
   if (!n) co_return false;
   if (*n == 0) co_return true;
@@ -60,7 +59,7 @@ coro::task<bool> http_connection::read_once() {
   co_return good;
 }
 
-bool http_connection::take_input() {
+bool http1_connection::take_input() {
   if (calls_.is_websocket()) return calls_.take_frames();
   while ((!exchange_.pending || calls_.takes_more()) && wants_input() && !http_.input().empty()) {
     if (!http_.has_begun()) exchange_.restart_timeout(); // the idle time before a request does not count
@@ -75,17 +74,17 @@ bool http_connection::take_input() {
     if (step.needs_input) break;
   }
   pipelined_ = exchange_.pending && !lasts() && !http_.input().empty();
-  if (http_.input().size() <= read_room) return true;
+  if (http_.input().size() <= http1_read_bytes) return true;
   watcher().bad_client(remote(), "it sent too much data while a request was in flight");
   break_off();
   return false;
 }
 
 /// A call of etcd's API begins with its head, because its body may never end.
-void http_connection::take_head() {
+void http1_connection::take_head() {
   the_service().profile().set_agent(http_.field("User-Agent").value_or(""));
   const routed_request asked = routed(http_);
-  const http_routes::verdict verdict = routes_->judge(asked);
+  const http_router::verdict verdict = routes_.judge(asked);
   exchange_.cors_origin = verdict.shares_body ? asked.origin : std::string();
   if (verdict.may_call) {
     if (http_.asks_for_websocket()) return calls_.begin_websocket();
@@ -97,7 +96,7 @@ void http_connection::take_head() {
 }
 
 /// Handles the parsed part of a request whose head is complete.
-bool http_connection::take_parsed() {
+bool http1_connection::take_parsed() {
   const bool complete = http_.is_complete();
   if (complete) heard();
   const std::size_t body_bytes = http_.body().size();
@@ -108,16 +107,16 @@ bool http_connection::take_parsed() {
     if (complete) exchange_.next_request();
     return true;
   }
-  if (body_bytes > http_routes::body_bytes_max) return reject(413, "body limit exceeded");
+  if (body_bytes > plain_body_bytes_max) return reject(413, "body limit exceeded");
   if (!complete) return true;
   exchange_.pending = true;
   const routed_request asked = routed(http_);
   exchange_.next_request();
-  routes_->serve(only_plain_id, asked);
+  routes_.serve(only_plain_id, asked);
   return true;
 }
 
-void http_connection::respond(std::int32_t, const http_response& r) {
+void http1_connection::respond(std::int32_t, const http_response& r) {
   const bool lasted = std::exchange(plain_lasts_, false);
   exchange_.finish();
   if (broken()) return;
@@ -126,79 +125,57 @@ void http_connection::respond(std::int32_t, const http_response& r) {
 }
 
 /// The connection reads on, to notice that the client leaves. So it can serve no request afterwards.
-void http_connection::will_last(std::int32_t) {
+void http1_connection::will_last(std::int32_t) {
   plain_lasts_ = true;
   http_.close_afterwards();
   exchange_.may_read.set();
 }
 
 /// Refuses a request that breaks the HTTP/1.1 protocol.
-bool http_connection::reject(unsigned status, std::string_view why) {
+bool http1_connection::reject(unsigned status, std::string_view why) {
   http_.close_afterwards();
   if (!http_.has_head()) exchange_.cors_origin.clear(); // it belongs to the previous request
   watcher().bad_client(remote(), "it broke the HTTP/1.1 protocol: " + std::string(why));
   if (calls_.is_open())
-    gateway_->reject(why);
+    calls_.reject(why);
   else
     exchange_.respond({status, "text/plain", std::string(why) + "\n"});
   return false;
 }
 
-answered http_connection::take_replies() {
-  const answered came = gateway_->take_replies();
-  answers_came(came.bytes);
-  count_output();
-  gateway_->close_ended();
+reply_batch http1_connection::take_replies() {
+  reply_batch came = calls_.all().take_replies();
+  calls_.flush();
   return came;
 }
 
-void http_connection::take_left() {
-  if (the_service().budget().may_ask()) exchange_.may_read.set();
-  gateway_->resume();
+void http1_connection::resume_waiting() {
+  if (the_service().admission().has_memory()) exchange_.may_read.set();
+  calls_.all().resume_waiting();
+  calls_.flush();
 }
 
-void http_connection::stop_reading() {
+void http1_connection::stop_reading() {
   stopping_ = true;
-  gateway_->stop();
+  calls_.all().stop();
   connection::stop_reading();
 }
 
 /// A request that lasts must end when its client leaves, but not when the node stops.
-void http_connection::reading_ended() {
+void http1_connection::reading_ended() {
   const bool client_left = lasts() && !stopping_;
-  routes_->cancel(only_plain_id);
+  routes_.cancel(only_plain_id);
   if (client_left) break_off();
-  gateway_->reading_ended();
+  calls_.all().close_streams();
 }
 
-void http_connection::flush() {
-  count_output();
-  wake_writer();
-}
-
-void http_connection::sent(std::size_t bytes) {
-  answers_left(bytes);
-  calls_.sent(bytes);
-}
-
-void http_connection::count_output() {
-  answers_hold(out().size());
-}
-
-void http_connection::drop_replies() {
-  gateway_->drop_replies();
-  calls_.drop_output();
-  out().clear();
-  count_output();
-}
-
-std::string http_connection::complaint(coro::time_point now) {
-  gateway_->look_after(now);
+std::string http1_connection::close_reason(coro::time_point now) {
+  static_cast<void>(calls_.all().check_deadlines(now));
   const bool late = now - exchange_.waiting_since >= the_service().options().handshake_timeout;
   const bool incomplete =
-      lasts() ? calls_.takes_more() && gateway_->awaits_text() : http_.has_begun() && !exchange_.pending;
+      lasts() ? calls_.takes_more() && calls_.awaits_text() : http_.has_begun() && !exchange_.pending;
   if (late && incomplete) return "it did not complete a request in time";
-  return connection::complaint(now);
+  return connection::close_reason(now);
 }
 
-} // namespace quorumd::api
+} // namespace quorumd::api::etcd
