@@ -126,9 +126,9 @@ endforeach()
 # Programs spend little time in these libraries, and optimizing takes two thirds of a compiler's time.
 set(unoptimized_libraries cluster_harness every_call node_rig samples)
 if(QUORUMD_SANITIZE AND NOT QUORUMD_FUZZ)
-  list(APPEND unoptimized_libraries archive cli config etcd_files health mirror server telemetry node_control)
+  list(APPEND unoptimized_libraries archive cli config etcd_files guard health mirror server takeover telemetry undo node_control)
 elseif(QUORUMD_COLD)
-  list(APPEND unoptimized_libraries cli config health profile server telemetry)
+  list(APPEND unoptimized_libraries cli config guard health profile server takeover telemetry)
 endif()
 
 # quorumd_library(NAME SOURCES a.cpp ... USES lib ...): declares the library quorumd_NAME. A module may include only the

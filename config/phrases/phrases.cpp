@@ -4,30 +4,14 @@
 #include "config/utf8.hpp"
 #include "consensus/types/hex.hpp"
 
-#include <absl/time/time.h>
-
 #include <algorithm>
-#include <array>
 #include <cctype>
-#include <cstdio>
 
 namespace quorumd::phrases {
 namespace {
 
 std::uint8_t byte_at(std::string_view s, std::size_t i) {
   return static_cast<std::uint8_t>(s[i]);
-}
-
-std::string scaled(double value, double step, std::span<const char* const> units) {
-  std::size_t unit = 0;
-  while (value >= step * 0.9995 && unit + 1 < units.size()) {
-    value /= step;
-    ++unit;
-  }
-  char text[32];
-  const int decimals = unit == 0 || value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2;
-  std::snprintf(text, sizeof text, "%.*f%s", decimals, value, units[unit]);
-  return text;
 }
 
 } // namespace
@@ -96,23 +80,8 @@ std::string listed(std::span<const std::string> names) {
 }
 
 std::string time_since(std::uint64_t then_ms, std::uint64_t now_ms) {
-  const std::uint64_t seconds = (now_ms - std::min(then_ms, now_ms)) / 1000;
-  return seconds == 0 ? "0s" : absl::FormatDuration(absl::Seconds(seconds));
-}
-
-std::string short_time(double nanoseconds) {
-  static constexpr std::array<const char*, 4> units{"ns", "us", "ms", "s"};
-  return scaled(nanoseconds, 1000, units);
-}
-
-std::string short_number(double number) {
-  static constexpr std::array<const char*, 4> units{"", "k", "M", "G"};
-  return scaled(number, 1000, units);
-}
-
-std::string short_bytes(double bytes) {
-  static constexpr std::array<const char*, 5> units{"B", "KiB", "MiB", "GiB", "TiB"};
-  return scaled(bytes, 1024, units);
+  return duration_text(std::chrono::duration<double, std::milli>(now_ms - std::min(then_ms, now_ms)),
+                       time_style::elapsed);
 }
 
 } // namespace quorumd::phrases

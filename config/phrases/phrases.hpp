@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/phrases/units.hpp"
 #include <cstdint>
 #include <span>
 #include <string>
@@ -28,11 +29,4 @@ void append_escaped(std::string& out, std::string_view bytes);
 
 /// `1m5s`; 0 if the time is in the future.
 [[nodiscard]] std::string time_since(std::uint64_t then_ms, std::uint64_t now_ms);
-/// 850ns, 12.3us, 4.56ms, 1.2s
-[[nodiscard]] std::string short_time(double nanoseconds);
-/// 12.3k, 4.56M
-[[nodiscard]] std::string short_number(double number);
-/// 512B, 12.3KiB
-[[nodiscard]] std::string short_bytes(double bytes);
-
 } // namespace quorumd::phrases

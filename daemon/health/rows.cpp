@@ -1,6 +1,7 @@
 #include "daemon/health/rows.hpp"
 
 #include "config/phrases/phrases.hpp"
+#include "config/phrases/units.hpp"
 #include "config/values.hpp"
 #include "daemon/kv/quota.hpp"
 #include "daemon/protocol/verification.hpp"
@@ -68,7 +69,28 @@ std::string corruption_of(const client::status_row& r) {
 }
 
 std::string patience_text(const client::timing_report& t) {
-  return "election timeout " + client::timeout_text(t.patience) + ": " + client::reason_text(t);
+  return "election timeout " + phrases::duration_text(t.patience, phrases::time_style::timeout) + ": " + reason_text(t);
+}
+
+std::string reason_text(const client::timing_report& r) {
+  switch (r.reason) {
+    using enum client::patience_reason;
+  case configured:
+    return r.mode == client::timing_mode::measured ? "a new leader starts from raft.election_timeout"
+                                                   : "raft.election_timeout sets it";
+  case late:
+    return "the leader was heard " +
+           phrases::duration_text(std::max(r.line.largest, r.line.percentile), phrases::time_style::timeout) + " late";
+  case calm:
+    return "the network is stable";
+  case false_election:
+    return "a leader was replaced although it was well";
+  case idle:
+    return "the leader is idle and speaks less often";
+  case followers:
+    return "a follower needs that much";
+  }
+  return {};
 }
 
 } // namespace quorumd::health

@@ -36,4 +36,7 @@ using status_rows = std::span<const client::status_row>;
 /// `election timeout 740ms: the leader was heard 350ms late`
 [[nodiscard]] std::string patience_text(const client::timing_report& t);
 
+/// Why the node has its election timeout, for people.
+[[nodiscard]] std::string reason_text(const client::timing_report& r);
+
 } // namespace quorumd::health

@@ -91,9 +91,4 @@ void fields(auto& f, is<timing_report> auto& m) {
 [[nodiscard]] const char* name_of(timing_mode mode);
 /// One word, for programs.
 [[nodiscard]] const char* name_of(patience_reason reason);
-/// The reason for the patience in force, for people.
-[[nodiscard]] std::string reason_text(const timing_report& r);
-/// `0.3ms`, `740ms`, `2.5s`
-[[nodiscard]] std::string timeout_text(std::chrono::microseconds time);
-
 } // namespace quorumd::client

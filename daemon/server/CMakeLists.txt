@@ -8,3 +8,4 @@ quorumd_library(server SOURCES audit_log.cpp charter_file.cpp chartered_member.c
        quorumd_protocol quorumd_ledger)
 target_link_libraries(quorumd_server PRIVATE fmt::fmt-header-only)
 add_subdirectory(version)
+add_subdirectory(takeover)

@@ -2,8 +2,10 @@
 
 #include "config/address.hpp"
 #include "config/phrases/plain_line.hpp"
+#include "config/phrases/units.hpp"
 #include "config/values.hpp"
 #include "consensus/types/capacity.hpp"
+#include "daemon/health/rows.hpp"
 #include "daemon/kv/quota.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/telemetry/logging.hpp"
@@ -204,8 +206,9 @@ void log_observer::patience_changed(std::chrono::microseconds before, const clie
   const bool wakes = std::exchange(idle_patience_, idles) && now.patience < before;
   telemetry::log(idles || wakes ? severity::debug : severity::info,
                  log_event("election_timeout_changed", "election timeout {} to {} from {}: {reason}",
-                           now.patience > before ? "rises" : "falls", client::timeout_text(now.patience),
-                           client::timeout_text(before), client::reason_text(now))
+                           now.patience > before ? "rises" : "falls",
+                           phrases::duration_text(now.patience, phrases::time_style::timeout),
+                           phrases::duration_text(before, phrases::time_style::timeout), health::reason_text(now))
                      .with("timeout_us", now.patience.count())
                      .with("previous_us", before.count()));
 }

@@ -1,6 +1,6 @@
 // Both formats of imports: the pairs do not depend on how the input is split, and written pairs can be read back.
 #include "consensus/types/invariant.hpp"
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/cli/keys/pair_lines.hpp"
 #include "tests/fuzz/input.hpp"
 

@@ -53,7 +53,7 @@ quorumd_test(sim
   SOURCES checkers/linearizability_test.cpp checkers/cluster_checkers_test.cpp checkers/watch_checker_test.cpp checkers/list_checker_test.cpp
           checkers/lease_checker_test.cpp checkers/service_checker_test.cpp checkers/members_checker_test.cpp crossing_dials_test.cpp
           network_test.cpp etcd/line_test.cpp checkers/promotion_checker_test.cpp checkers/patience_checker_test.cpp timing/weather_test.cpp
-  USES quorumd_sim_world quorumd_sim_etcd quorumd_client)
+  USES quorumd_health quorumd_sim_world quorumd_sim_etcd quorumd_client)
 
 # These move hundreds of megabytes, which takes ten minutes under a sanitizer.
 quorumd_test(sim_snapshots

@@ -135,7 +135,7 @@ coro::task<void> archives::live(std::optional<coro::time_point> until) {
   for (const node_id id : host_.nodes().with_data()) way.endpoints.push_back({admin_endpoint_of(id), {}});
   std::swap(way.endpoints.front(), way.endpoints[random_.below(way.endpoints.size())]);
   client::client& c = host_.open(way);
-  cli::command_context context{host_.loop(), host_.network(), entropy_, c, way, how.timeout};
+  cli::command_context context{{host_.loop(), host_.network(), entropy_, c, way, how.timeout}};
   archive::directory_store plain(disk_, entropy_, "/archive");
   unreliable_store faulty(host_.loop(), plain, random_.fork(random_.next()),
                           [this](std::string_view path) { check_removal(path); });

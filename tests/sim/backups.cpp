@@ -27,7 +27,7 @@ coro::task<bool> backups::take(node_id from) {
   sim_entropy entropy(random_.fork(1));
   const client::client_options of_default;
   client::client& c = host_.open("", admin_endpoint_of(from));
-  cli::command_context context{host_.loop(), host_.network(), entropy, c, of_default, timeout};
+  cli::command_context context{{host_.loop(), host_.network(), entropy, c, of_default, timeout}};
   file_.clear();
   cli::backup_download download(context, false, [this](std::string_view bytes, double) {
     file_ += bytes;

@@ -1,10 +1,10 @@
 #include "daemon/cli/accounts/account_calls.hpp"
 
-#include "daemon/cli/framework/args.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <algorithm>
 #include <utility>

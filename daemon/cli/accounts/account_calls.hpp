@@ -1,8 +1,8 @@
 #pragma once
 
 #include "coro/task.hpp"
-#include "daemon/cli/framework/args.hpp"
-#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
 #include "daemon/kv/command.hpp"
 
 #include <functional>

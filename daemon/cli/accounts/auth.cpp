@@ -1,7 +1,7 @@
 #include "daemon/cli/accounts/account_calls.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/kv/result.hpp"
 
 #include <string>

@@ -1,11 +1,11 @@
 #include "config/exit_codes.hpp"
 #include "daemon/cli/accounts/account_calls.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/confirmation.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/permission_text.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/confirmation.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/views/permission_text.hpp"
 #include "daemon/kv/key_ranges.hpp"
 
 #include <optional>

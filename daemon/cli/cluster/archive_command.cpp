@@ -3,13 +3,13 @@
 #include "coro/utc.hpp"
 #include "daemon/cli/cluster/archive_restore.hpp"
 #include "daemon/cli/cluster/backup_download.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/encryption.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/streams.hpp"
-#include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/framework/time_text.hpp"
+#include "daemon/cli/framework/access/encryption.hpp"
+#include "daemon/cli/framework/access/streams.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/terminal/time_text.hpp"
 
 #include <algorithm>
 #include <boost/asio/signal_set.hpp>

@@ -3,9 +3,9 @@
 #include "config/exit_codes.hpp"
 #include "daemon/archive/stores/directory_store.hpp"
 #include "daemon/archive/stores/s3_store.hpp"
-#include "daemon/cli/framework/encryption.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/encryption.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <algorithm>
 

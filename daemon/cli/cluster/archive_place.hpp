@@ -4,7 +4,7 @@
 #include "coro/asio_network.hpp"
 #include "coro/entropy.hpp"
 #include "daemon/archive/history_folder.hpp"
-#include "daemon/cli/framework/args.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
 
 namespace quorumd::cli {
 

@@ -7,14 +7,14 @@
 #include "daemon/archive/packing/masked_files.hpp"
 #include "daemon/archive/restoration.hpp"
 #include "daemon/cli/cluster/snapshot_save.hpp"
-#include "daemon/cli/framework/encryption.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/node_settings.hpp"
-#include "daemon/cli/framework/progress_bar.hpp"
-#include "daemon/cli/framework/streams.hpp"
-#include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/framework/time_text.hpp"
+#include "daemon/cli/framework/access/encryption.hpp"
+#include "daemon/cli/framework/access/node_settings.hpp"
+#include "daemon/cli/framework/access/streams.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/progress_bar.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/terminal/time_text.hpp"
 
 #include <algorithm>
 
@@ -127,7 +127,7 @@ void tell_of_gaps(const archive_place::history& h) {
          ". Objects are lost, unless no archiver ran then or a removal of expired objects is unfinished");
 }
 
-int write_restored(const invocation& in, storage::file_system& files, std::unique_ptr<new_file> file,
+int write_restored(const invocation& in, storage::file_system& files, std::unique_ptr<storage::new_file> file,
                    archive::restored& state) {
   const auto written = [&, bar = stage_bar(), total = static_cast<double>(state.bytes() + 1)]() mutable {
     return state.write([&](std::string_view bytes) {
@@ -188,7 +188,8 @@ coro::task<int> restore_archive(const invocation* in, std::vector<archive_place:
         usage("the archive has several histories. Choose with --to-time or --history: see 'quorumd archive status'"));
   const auto from = how ? history_for(all, how->at_ms) : how.error();
   if (!from) co_return complain(from.error());
-  auto file = writes ? new_file::create(files, storage::parent_of(in->argument(1))) : std::unique_ptr<new_file>();
+  auto file = writes ? storage::new_file::create(files, storage::parent_of(in->argument(1)))
+                     : std::unique_ptr<storage::new_file>();
   if (!file) co_return complain(file.error());
 
   auto state = co_await restore_with_bar(*from, *how);

@@ -2,7 +2,7 @@
 
 #include "config/exit_codes.hpp"
 #include "consensus/storage/backup_file.hpp"
-#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
 
 #include <chrono>
 #include <utility>

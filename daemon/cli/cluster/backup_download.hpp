@@ -2,7 +2,7 @@
 
 #include "consensus/storage/storage_error.hpp"
 #include "daemon/archive/archiver.hpp"
-#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
 
 #include <cstdint>
 #include <functional>

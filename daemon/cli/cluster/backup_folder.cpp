@@ -58,7 +58,7 @@ backup_folder::~backup_folder() {
   if (lock_ >= 0) ::close(lock_);
 }
 
-storage::result<std::string> backup_folder::add(new_file& backup) {
+storage::result<std::string> backup_folder::add(storage::new_file& backup) {
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
     std::string name = names_.name(std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
     const std::string path = storage::join(path_, name);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/framework/new_file.hpp"
+#include "consensus/storage/new_file.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -39,7 +39,7 @@ class backup_folder {
   ~backup_folder();
 
   /// Returns the file's name. Replaces no file.
-  [[nodiscard]] storage::result<std::string> add(new_file& backup);
+  [[nodiscard]] storage::result<std::string> add(storage::new_file& backup);
 
   struct pruned {
     std::vector<std::string> removed; ///< oldest first

@@ -4,7 +4,7 @@
 #include "coro/asio_network.hpp"
 #include "coro/certificate.hpp"
 #include "coro/task_group.hpp"
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/node/hotstuff/ledger/succession.hpp"
 #include "daemon/server/charter_file.hpp"
 #include "wire/tls/network.hpp"

@@ -1,8 +1,8 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <chrono>
 

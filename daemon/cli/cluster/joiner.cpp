@@ -3,8 +3,8 @@
 #include "config/address.hpp"
 #include "config/variables.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/route_settings.hpp"
+#include "daemon/cli/cluster/route_settings.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <algorithm>
 

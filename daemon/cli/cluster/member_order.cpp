@@ -2,8 +2,8 @@
 
 #include "config/address.hpp"
 #include "config/values.hpp"
-#include "daemon/cli/framework/args.hpp"
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/protocol/timetable.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "daemon/cli/cluster/member_table.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,6 +2,7 @@
 
 #include "config/exit_codes.hpp"
 #include "consensus/storage/backup_file.hpp"
+#include "consensus/storage/new_file.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/types/hex.hpp"
@@ -10,16 +11,15 @@
 #include "daemon/cli/cluster/backup_download.hpp"
 #include "daemon/cli/cluster/backup_folder.hpp"
 #include "daemon/cli/cluster/survivor_backup.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/encryption.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/new_file.hpp"
-#include "daemon/cli/framework/node_settings.hpp"
-#include "daemon/cli/framework/progress_bar.hpp"
-#include "daemon/cli/framework/snapshot_text.hpp"
-#include "daemon/cli/framework/streams.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/access/encryption.hpp"
+#include "daemon/cli/framework/access/node_settings.hpp"
+#include "daemon/cli/framework/access/streams.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/progress_bar.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/views/snapshot_text.hpp"
 #include "daemon/etcd_files/etcd_export.hpp"
 
 #include <algorithm>
@@ -51,7 +51,7 @@ struct destination {
 };
 
 /// Reads the whole file again and compares its checksums.
-storage::result<void> verify(storage::file_system& files, const new_file& written, bool wants_all) {
+storage::result<void> verify(storage::file_system& files, const storage::new_file& written, bool wants_all) {
   const auto parts = storage::open_backup(files, written.path());
   if (!parts) return parts.error();
   for (const auto& part : *parts)
@@ -59,7 +59,7 @@ storage::result<void> verify(storage::file_system& files, const new_file& writte
   return wants_all ? node::check_all_groups(files, written.path()) : storage::result<void>();
 }
 
-storage::result<void> verify_keyspace(storage::file_system& files, const new_file& written) {
+storage::result<void> verify_keyspace(storage::file_system& files, const storage::new_file& written) {
   const auto found = node::examine_snapshot(files, written.path(), {});
   if (!found) return found.error();
   if (found->etcd) warn_of_locked_out(found->etcd->locked_out);
@@ -74,10 +74,11 @@ storage::error of_copy(storage::error e, const backup_download& one) {
 }
 
 /// Replaces the checked backup by an encrypted copy, if the destination wants one.
-result<void> encrypt_backup(storage::file_system& files, const destination& to, std::unique_ptr<new_file>& backup) {
+result<void> encrypt_backup(storage::file_system& files, const destination& to,
+                            std::unique_ptr<storage::new_file>& backup) {
   if (to.recipients.empty()) return {};
   const auto plain = to.drafts->open(backup->path(), storage::file_system::mode::read);
-  auto copy = plain ? new_file::create(files, to.directory()) : plain.error();
+  auto copy = plain ? storage::new_file::create(files, to.directory()) : plain.error();
   if (!copy) return error(config::exit_code::disk, copy.error().message());
   const auto done = encrypt_file(**plain, to.recipients,
                                  [&](std::string_view bytes) { return archive::checked((*copy)->append(bytes)); });
@@ -91,7 +92,7 @@ struct delivery {
   std::vector<std::string> removed{};
 };
 
-storage::result<delivery> add_to_folder(storage::file_system& files, const destination& to, new_file& backup,
+storage::result<delivery> add_to_folder(storage::file_system& files, const destination& to, storage::new_file& backup,
                                         const client::members_reply& cluster, const std::string& keyspace) {
   backup_folder folder(files, to.path, cluster.cluster_name + (keyspace.empty() ? "" : "@") + keyspace);
   const auto name = folder.add(backup);
@@ -106,7 +107,7 @@ storage::result<delivery> add_to_folder(storage::file_system& files, const desti
   return delivery{storage::join(to.path, *name), std::move(pruned->removed)};
 }
 
-storage::result<delivery> deliver(storage::file_system& files, const destination& to, new_file& backup) {
+storage::result<delivery> deliver(storage::file_system& files, const destination& to, storage::new_file& backup) {
   const auto whole = files.open(backup.path(), storage::file_system::mode::read);
   if (!whole) return whole.error();
   if (auto done = to.stream ? to.stream->copy(**whole) : backup.publish(to.path); !done) return done.error();
@@ -147,7 +148,7 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   if (to->keep != 0) code = co_await ask_cluster(s, &cluster);
   if (code != config::exit_code::ok) co_return code;
   storage::file_system& drafts = *to->drafts;
-  auto file = new_file::create(drafts, to->draft_directory());
+  auto file = storage::new_file::create(drafts, to->draft_directory());
   if (!file) co_return complain(file.error());
   progress_bar bar("bytes", s->loop.now());
   backup_download one(*s, stale, [&](std::string_view bytes, double share) {
@@ -201,14 +202,14 @@ int save_survivor(const invocation& in, storage::file_system& files, const desti
 } // namespace
 
 /// Converts here and not in the node, which then needs neither time nor disk space for it.
-storage::result<std::unique_ptr<new_file>> in_etcd_format(storage::file_system& files, const new_file& own,
-                                                          const std::string& directory) {
+storage::result<std::unique_ptr<storage::new_file>>
+in_etcd_format(storage::file_system& files, const storage::new_file& own, const std::string& directory) {
   auto reader = storage::snapshot_reader::open(files, own.path());
   if (!reader) return reader.error();
   auto from = etcd_files::etcd_export::begin(
       std::move(*reader), files, storage::join(directory, ".sorting-" + hex64(coro::system_entropy().next())));
   if (!from) return from.error();
-  auto file = new_file::create(files, directory);
+  auto file = storage::new_file::create(files, directory);
   while (file && !(*from)->done()) {
     const auto piece = (*from)->next();
     if (!piece) return piece.error();

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/cli/framework/args.hpp"
-#include "daemon/cli/framework/new_file.hpp"
+#include "consensus/storage/new_file.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
 
 namespace quorumd::cli {
 
@@ -9,7 +9,7 @@ namespace quorumd::cli {
 [[nodiscard]] int run_save(const invocation& in);
 
 /// Converts the keyspace `default` of a backup with one group.
-[[nodiscard]] storage::result<std::unique_ptr<new_file>>
-in_etcd_format(storage::file_system& files, const new_file& own, const std::string& directory);
+[[nodiscard]] storage::result<std::unique_ptr<storage::new_file>>
+in_etcd_format(storage::file_system& files, const storage::new_file& own, const std::string& directory);
 
 } // namespace quorumd::cli

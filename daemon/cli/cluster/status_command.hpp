@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/cluster/hash.hpp"
-#include "daemon/cli/framework/command_error.hpp"
+#include "daemon/cli/framework/terminal/command_error.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 
 #include <cstddef>

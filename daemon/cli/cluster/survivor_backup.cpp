@@ -3,10 +3,10 @@
 #include "consensus/types/hex.hpp"
 #include "coro/clock.hpp"
 #include "coro/entropy.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/progress_bar.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/progress_bar.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
 #include "daemon/node/hotstuff/survivor_export.hpp"
 
@@ -43,7 +43,7 @@ class reading_lock {
 
 /// A snapshot's writer chooses the file's name, so it gets a directory of its own.
 storage::result<void> write_survivor(storage::file_system& files, node::survivor_state& from,
-                                     const std::string& directory, new_file& to,
+                                     const std::string& directory, storage::new_file& to,
                                      const storage::snapshot_progress& progress) {
   const std::string scratch = storage::join(directory, ".saving-" + hex64(coro::system_entropy().next()));
   const auto written = node::write_state(files, scratch, from.info, from.state, progress);
@@ -76,7 +76,7 @@ storage::result<survivor_backup> back_up_survivor(storage::file_system& files, c
   const reading_lock lock(data_dir);
   if (lock.is_refused())
     return storage::error(storage::error_code::locked, data_dir, "the member still runs. Stop it first");
-  auto file = new_file::create(drafts, directory);
+  auto file = storage::new_file::create(drafts, directory);
   if (!file) return file.error();
   coro::steady_clock clock;
   progress_bar bar("bytes", clock.now());

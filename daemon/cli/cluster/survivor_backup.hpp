@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/framework/new_file.hpp"
+#include "consensus/storage/new_file.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -11,7 +11,7 @@ namespace quorumd::cli {
 
 /// A backup from the data directory of a stopped HotStuff member.
 struct survivor_backup {
-  std::unique_ptr<new_file> file;
+  std::unique_ptr<storage::new_file> file;
   std::string member;
   std::string rank; ///< EPOCH.VIEW.STEP
   std::uint64_t index = 0;

@@ -1,7 +1,7 @@
 #include "daemon/cli/cluster/voters_after.hpp"
 
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
 #include "daemon/health/raft_conditions.hpp"
 #include "daemon/health/rows.hpp"
 

@@ -1,7 +1,7 @@
 #include "daemon/cli/console/cluster_view.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/hotstuff_status.hpp"
+#include "daemon/cli/framework/views/hotstuff_status.hpp"
 #include "daemon/health/assessment.hpp"
 #include "daemon/health/hotstuff_conditions.hpp"
 

@@ -1,18 +1,40 @@
 #include "config/exit_codes.hpp"
 #include "daemon/cli/console/console_service.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/run_other.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/client/guard/exec_list.hpp"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 #include <memory>
+#include <spawn.h>
+#include <system_error>
+#include <unistd.h>
 #include <utility>
 
 namespace quorumd::cli {
 namespace {
+
+/// Starts a program that may outlive this one, with the same standard streams and environment.
+result<pid_t> start_other(const std::vector<std::string>& words) {
+  const client::exec_list arguments(words);
+  pid_t pid = 0;
+  posix_spawnattr_t how;
+  ::posix_spawnattr_init(&how);
+  sigset_t usual; // SIGPIPE, which this program ignores, must work in the other one
+  ::sigemptyset(&usual);
+  ::sigaddset(&usual, SIGPIPE);
+  ::posix_spawnattr_setsigdefault(&how, &usual);
+  ::posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGDEF);
+  const int failed = ::posix_spawnp(&pid, words.front().c_str(), nullptr, &how, arguments.get(), environ);
+  ::posix_spawnattr_destroy(&how);
+  if (failed != 0)
+    return error(config::exit_code::usage, words.front() + ": " + std::generic_category().message(failed));
+  return pid;
+}
 
 constexpr const char* console_host = "127.0.0.1";
 /// The time limit for asking the members about their state. A member that hangs must not delay the others.
@@ -69,9 +91,10 @@ coro::task<int> console(command_context* s, console_options o) {
   yielding.bulk = true;
   const auto asks = std::make_unique<client::client>(s->loop, s->network, s->entropy, options);
   const auto searches = std::make_unique<client::client>(s->loop, s->network, s->entropy, yielding);
-  command_context session{s->loop, s->network, s->entropy, *asks, options, s->timeout, s->json};
-  command_context looking{s->loop, s->network, s->entropy, *asks, options, std::min(s->timeout, look_timeout), s->json};
-  command_context bulk{s->loop, s->network, s->entropy, *searches, yielding, s->timeout, s->json};
+  command_context session{{s->loop, s->network, s->entropy, *asks, options, s->timeout}, s->json};
+  command_context looking{{s->loop, s->network, s->entropy, *asks, options, std::min(s->timeout, look_timeout)},
+                          s->json};
+  command_context bulk{{s->loop, s->network, s->entropy, *searches, yielding, s->timeout}, s->json};
 
   fleet all(looking, {});
   cluster_view view(looking, all, members->cluster_name);

@@ -4,8 +4,8 @@
 #include "daemon/cli/console/key_tree_view.hpp"
 #include "daemon/cli/console/list_views.hpp"
 #include "daemon/cli/console/page_files.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/link_rows.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/views/link_rows.hpp"
 
 #include <algorithm>
 #include <charconv>

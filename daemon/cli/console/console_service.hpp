@@ -4,8 +4,8 @@
 #include "daemon/cli/console/gate.hpp"
 #include "daemon/cli/console/http_server.hpp"
 #include "daemon/cli/console/url_text.hpp"
-#include "daemon/cli/framework/client_rows.hpp"
-#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/views/client_rows.hpp"
 
 #include <string>
 #include <string_view>

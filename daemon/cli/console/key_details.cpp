@@ -2,10 +2,10 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/console/url_text.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/key_versions.hpp"
-#include "daemon/cli/framework/time_text.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/time_text.hpp"
+#include "daemon/client/key_versions.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -80,7 +80,7 @@ coro::task<json_result> describe_history(command_context* s, std::string key, re
   std::string_view ended = before == revision(1) ? "created" : "";
   for (std::size_t n = 0; n < versions_max && ended.empty();) {
     const client::call_result answer =
-        co_await read_versions(s, key, before ? before.prev() : revision(), versions_max - n, stale);
+        co_await client::read_versions(s, key, before ? before.prev() : revision(), versions_max - n, stale);
     if (answer.has_error()) co_return answer.error();
     const kv::range_reply& page = *body_of<kv::range_reply>(answer);
     for (const kv::key_value_view& v : page.kvs) {

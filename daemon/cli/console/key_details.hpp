@@ -1,9 +1,9 @@
 #pragma once
 
 #include "coro/task.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/node_metrics.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/views/node_metrics.hpp"
 
 #include <boost/system/result.hpp>
 

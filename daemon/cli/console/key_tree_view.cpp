@@ -1,7 +1,7 @@
 #include "daemon/cli/console/key_tree_view.hpp"
 
 #include "coro/task_group.hpp"
-#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
 
 #include <absl/strings/ascii.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "coro/task.hpp"
-#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
 
 #include <boost/system/result.hpp>
 

@@ -1,8 +1,8 @@
 #include "daemon/cli/console/list_views.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/permission_text.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/views/permission_text.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/console/key_details.hpp"
-#include "daemon/cli/framework/keyspace_calls.hpp"
+#include "daemon/cli/framework/views/keyspace_calls.hpp"
 
 #include <string>
 

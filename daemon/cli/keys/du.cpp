@@ -1,11 +1,11 @@
-#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
 
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/node_metrics.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/views/node_metrics.hpp"
 
 #include <algorithm>
 #include <map>
@@ -35,8 +35,8 @@ std::string usage_json(std::span<const kv::folder_usage> rows, const kv::folder_
 std::string usage_table(std::span<const kv::folder_usage> rows, const kv::folder_usage& total) {
   std::vector<std::vector<std::string>> cells{{"KEYS", "SIZE", "VERSIONS", "HISTORY", "PREFIX"}};
   const auto add = [&cells](const kv::folder_usage& f, const std::string& name) {
-    cells.push_back({grouped(f.keys), short_bytes(static_cast<double>(f.bytes)), grouped(f.versions),
-                     short_bytes(static_cast<double>(f.history_bytes)), name});
+    cells.push_back({grouped(f.keys), size_text(static_cast<double>(f.bytes)), grouped(f.versions),
+                     size_text(static_cast<double>(f.history_bytes)), name});
   };
   for (const kv::folder_usage& f : rows) add(f, f.prefix.empty() ? "(other keys)" : escaped_text(f.prefix));
   add(total, "(total)");

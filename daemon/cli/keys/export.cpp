@@ -1,11 +1,11 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/progress_bar.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/progress_bar.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/keys/pair_lines.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
+#include "daemon/client/range_pages.hpp"
 
 #include <unistd.h>
 
@@ -13,7 +13,7 @@ namespace quorumd::cli {
 namespace {
 
 /// Counts the keys for the progress bar. Also returns the revision, so that the count fits the export.
-coro::task<client::call_result> count_keys(command_context* s, const range_pages::what* w) {
+coro::task<client::call_result> count_keys(command_context* s, const client::range_pages::what* w) {
   kv::range_request r;
   r.key = w->key;
   r.range_end = w->range_end;
@@ -31,7 +31,7 @@ std::string lost_revision(revision at) {
          "or until the node restarts. Export faster, or raise history.pinned_bytes_max or history.keep_revisions";
 }
 
-coro::task<int> export_pairs(command_context* s, range_pages::what w, pair_format format, bool with_bar,
+coro::task<int> export_pairs(command_context* s, client::range_pages::what w, pair_format format, bool with_bar,
                              bool skips_leased) {
   progress_bar bar("exported", s->loop.now());
   std::uint64_t total = 0;
@@ -44,7 +44,7 @@ coro::task<int> export_pairs(command_context* s, range_pages::what w, pair_forma
     if (!w.revision) w.revision = found->revision;
   }
   w.keep = true;
-  range_pages pages(*s, std::move(w));
+  client::range_pages pages(*s, std::move(w));
   std::uint64_t exported = 0;
   std::uint64_t leased = 0;
   std::string out;
@@ -79,8 +79,8 @@ coro::task<int> export_pairs(command_context* s, range_pages::what w, pair_forma
 }
 
 int run_export(const invocation& in) {
-  range_pages::what w;
-  set_prefix(w.key, w.range_end, in.text("prefix"));
+  client::range_pages::what w;
+  client::set_prefix(w.key, w.range_end, in.text("prefix"));
   w.revision = revision(in.count("revision"));
   w.serializable = in.has("stale");
   const auto format = in.text("format") == "jsonl" ? pair_format::jsonl : pair_format::lines;

@@ -1,13 +1,13 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/keys/key_range.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 #include "daemon/cli/keys/sorted_keys.hpp"
+#include "daemon/client/range_pages.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -24,10 +24,10 @@ struct get_options {
   kv::sort_target by = kv::sort_target::key;
   kv::sort_order order = kv::sort_order::ascend;
   std::uint64_t limit = 0;
-  range_pages::what range;
+  client::range_pages::what range;
 };
 
-coro::task<int> count(command_context* s, range_pages::what w) {
+coro::task<int> count(command_context* s, client::range_pages::what w) {
   kv::range_request r;
   r.key = w.key;
   r.range_end = w.range_end;
@@ -115,7 +115,7 @@ coro::task<void> tell_of_prefix(command_context* s, std::string key) {
 coro::task<int> get(command_context* s, get_options o) {
   o.range.count = s->json;
   if (!o.sorted) o.range.limit = o.limit;
-  range_pages pages(*s, o.range);
+  client::range_pages pages(*s, o.range);
   get_printer printer(o, s->json);
   sorted_keys sorted(o.by, o.order, o.limit);
   while (!pages.done()) {

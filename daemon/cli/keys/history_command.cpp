@@ -1,11 +1,11 @@
 #include "config/exit_codes.hpp"
 
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/key_versions.hpp"
-#include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/framework/time_text.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/terminal/time_text.hpp"
+#include "daemon/client/key_versions.hpp"
 
 namespace quorumd::cli {
 
@@ -28,7 +28,7 @@ std::string history_line(const kv::key_value_view& v, const kv::time_span& when,
 coro::task<int> list_history(command_context* s, std::string key, std::uint64_t left, bool stale) {
   int code = config::exit_code::ok;
   for (revision last; left != 0;) {
-    const client::call_result answer = co_await read_versions(s, key, last, left, stale);
+    const client::call_result answer = co_await client::read_versions(s, key, last, left, stale);
     if (!answer) co_return complain(answer.error());
     const kv::range_reply& page = *body_of<kv::range_reply>(answer);
     std::string out;

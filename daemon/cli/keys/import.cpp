@@ -2,12 +2,12 @@
 #include "coro/event.hpp"
 #include "coro/task_group.hpp"
 #include "coro/worker.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/progress_bar.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/progress_bar.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/keys/pair_lines.hpp"
 
 #include <fcntl.h>

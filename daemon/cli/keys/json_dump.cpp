@@ -1,6 +1,6 @@
 #include "daemon/cli/keys/json_dump.hpp"
 
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <absl/strings/ascii.h>
 #include <boost/json/basic_parser_impl.hpp>

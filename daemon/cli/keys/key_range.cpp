@@ -4,13 +4,13 @@
 
 namespace quorumd::cli {
 
-result<key_range> key_range_of(const invocation& in) {
+result<client::key_range> key_range_of(const invocation& in) {
   const std::string name = std::string(in.command().name) + ": ";
   const bool prefix = in.has("prefix");
   const bool from = in.has("from-key");
   const bool to = in.has("range-end");
   if (prefix + from + to > 1) return usage(name + "--prefix, --range-end and --from-key cannot be combined");
-  key_range out{in.argument(0), {}};
+  client::key_range out{in.argument(0), {}};
   const std::string zero(1, '\0'); // the lowest key; as an end, the end of all keys
   if (out.key.empty()) {
     if (!prefix && !from && !to) return usage(name + "the key is empty");

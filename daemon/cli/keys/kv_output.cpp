@@ -1,7 +1,7 @@
 #include "daemon/cli/keys/kv_output.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 
 namespace quorumd::cli {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
 #include "daemon/kv/result.hpp"
 
 #include <cstdint>

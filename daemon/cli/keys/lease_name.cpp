@@ -1,6 +1,6 @@
 #include "daemon/cli/keys/lease_name.hpp"
 
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <charconv>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "consensus/types/ids.hpp"
-#include "daemon/cli/framework/command_error.hpp"
+#include "daemon/cli/framework/terminal/command_error.hpp"
 
 #include <string>
 

@@ -1,19 +1,21 @@
 #include "config/exit_codes.hpp"
 #include "coro/utc.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/claim.hpp"
-#include "daemon/cli/keys/guarded_command.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
+#include "daemon/client/guard/claim.hpp"
+#include "daemon/client/guard/guarded_command.hpp"
 
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <ctime>
+#include <fmt/format.h>
 #include <optional>
 #include <string>
 #include <utility>
@@ -22,8 +24,6 @@
 namespace quorumd::cli {
 namespace {
 
-/// How often to check for a signal, a lost lease, and the end of the command.
-constexpr std::chrono::milliseconds looks_every{20};
 /// Pause after a failure, so that a cluster that is down is not asked without end.
 constexpr std::chrono::milliseconds listens_again{500};
 constexpr std::chrono::seconds reads_again{5};
@@ -33,42 +33,75 @@ struct claim_wanted {
   std::string value;
   std::chrono::seconds ttl{60};
   std::vector<std::string> command; ///< runs while the claim is held; empty: the claim is held until a signal comes
-  std::optional<std::chrono::milliseconds> patience; ///< maximum wait for the name; empty: no limit
+  std::optional<std::chrono::milliseconds> wait_max; ///< maximum wait for the name; empty: no limit
   std::optional<std::chrono::milliseconds> kill_after{};
 };
 
-/// Runs the command while the name is held. Ends its processes if the name is lost or about to be, or if this process
-/// gets a signal.
-coro::task<int> run_held(command_context* s, claim* held, const claim_wanted* w) {
-  back_up_guard();
-  guarded_command command(
+volatile std::sig_atomic_t signal_came = 0;
+
+void note_signal(int number) {
+  signal_came = number;
+}
+
+/// From now on SIGINT, SIGTERM and SIGHUP no longer end the process, but set asked_to_end().
+void heed_signals() {
+  struct sigaction how {};
+  how.sa_handler = note_signal;
+  for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &how, nullptr);
+  struct sigaction inherited {};
+  ::sigaction(SIGHUP, nullptr, &inherited);
+  if (inherited.sa_handler != SIG_IGN) ::sigaction(SIGHUP, &how, nullptr); // nohup ignores it
+}
+
+bool asked_to_end() {
+  return signal_came != 0;
+}
+
+std::string held_text(const std::string& name, const std::optional<client::claim_holder>& by) {
+  if (!by) return shown(name) + " is held";
+  return fmt::format("{} is held by {}{}", shown(name), escaped_text(by->value.empty() ? by->key : by->value),
+                     by->has_lease ? "" : " (the key " + shown(by->key) + " has no lease, so it never expires)");
+}
+
+int complain_of_claim(const client::claim_failure& f, const std::string& name) {
+  using config::exit_code::not_yet, config::exit_code::unavailable;
+  switch (f.what) {
+    using enum client::claim_failure::kind;
+  case lost:
+    return complain(error(unavailable, "the lease has ended or its key is gone, so somebody else may have the name"));
+  case ran_out:
+    return complain(error(unavailable, "no member renewed the lease in time, so somebody else may have the name"));
+  case blocked:
+    return complain(error(unavailable, client::without_lease(escaped_text(f.holder->key))));
+  case held:
+    return complain(error(not_yet, held_text(name, f.holder)));
+  case time_is_over:
+    return complain(error(not_yet, fmt::format("the time to wait for {} is over: {}", shown(name), f.call.message())));
+  case call_failed:
+    break;
+  }
+  return complain(f.call);
+}
+
+coro::task<int> run_held(client::claim* held, const claim_wanted* w) {
+  client::back_up_guard();
+  client::guarded_command command(
       w->command, {{"QUORUMD_LOCK_KEY", held->key()}, {"QUORUMD_LOCK_REVISION", std::to_string(held->fence().value())}},
       held->limit());
-  bool ran_out = false;
-  do {
-    co_await s->loop.timers().sleep_for(looks_every);
-    ran_out = ran_out || held->is_running_out();
-    if (!ran_out) command.limit_to(held->limit());
-    if (held->lost()) command.terminate(revoked_grace);
-    if (asked_to_end()) command.terminate(w->kill_after);
-  } while (!command.has_ended());
-  if (held->lost() || (ran_out && command.was_terminated()) || command.reached_limit())
-    co_return complain(held->loss());
+  const auto failed = co_await held->run(&command, w->kill_after);
+  if (failed) co_return complain_of_claim(*failed, w->name);
   if (command.left_processes())
     remark("the command has left processes in the background. They run on without " + shown(w->name));
   const auto code = command.outcome();
-  co_return code ? *code : complain(code.error());
+  co_return code ? *code : complain(usage(w->command.front() + ": " + code.error().message()));
 }
 
-coro::task<int> hold(command_context* s, claim* held) {
-  while (!asked_to_end()) {
-    if (held->lost() || held->is_running_out()) co_return complain(held->loss());
-    co_await s->loop.timers().sleep_for(looks_every);
-  }
-  co_return config::exit_code::ok;
+coro::task<int> hold(client::claim* held, const claim_wanted* w) {
+  const auto failed = co_await held->hold();
+  co_return failed ? complain_of_claim(*failed, w->name) : config::exit_code::ok;
 }
 
-int say_held(const command_context& s, const claim& held, const claim_wanted& w, bool elected) {
+int say_held(const command_context& s, const client::claim& held, const claim_wanted& w, bool elected) {
   std::string out;
   if (s.json) {
     json_writer j(out);
@@ -85,14 +118,16 @@ int say_held(const command_context& s, const claim& held, const claim_wanted& w,
   return print(out + "\n");
 }
 
-coro::task<int> with_claim(command_context* s, claim* mine, const claim_wanted* w, bool elected) {
-  const coro::time_point until = w->patience ? s->loop.now() + *w->patience : coro::time_point::max();
-  if (const auto refused = co_await mine->stand()) co_return *refused;
-  if (const auto refused = co_await mine->wait(until)) co_return *refused;
+coro::task<int> with_claim(command_context* s, client::claim* mine, const claim_wanted* w, bool elected) {
+  const coro::time_point until = w->wait_max ? s->loop.now() + *w->wait_max : coro::time_point::max();
+  const auto say_waiting = [w](const auto& by) { remark(held_text(w->name, by) + ". Waiting for it"); };
+  client::claim::outcome failed = co_await mine->enter();
+  if (!failed) failed = co_await mine->wait(until, say_waiting);
+  if (failed) co_return complain_of_claim(*failed, w->name);
   if (asked_to_end()) co_return config::exit_code::unavailable; // interrupted before it got the name
   if (w->command.empty())
     if (const int code = say_held(*s, *mine, *w, elected); code != config::exit_code::ok) co_return code;
-  auto holding = w->command.empty() ? hold(s, mine) : run_held(s, mine, w);
+  auto holding = w->command.empty() ? hold(mine, w) : run_held(mine, w);
   const int code = co_await std::move(holding);
   co_await mine->announce_release();
   co_return code;
@@ -100,7 +135,7 @@ coro::task<int> with_claim(command_context* s, claim* mine, const claim_wanted* 
 
 coro::task<int> run_claim(command_context* s, const claim_wanted* w, bool elected) {
   heed_signals();
-  claim mine(*s, w->name, w->value, w->ttl);
+  client::claim mine(*s, w->name, w->value, w->ttl, asked_to_end);
   const int code = co_await with_claim(s, &mine, w, elected);
   co_await mine.leave();
   co_return code;
@@ -166,8 +201,8 @@ result<claim_wanted> claim_of(const invocation& in, std::size_t command_from) {
   w.ttl = std::chrono::seconds((ttl.count() + 999) / 1000);
   if (in.has("try") && in.has("wait"))
     return usage(std::string(in.command().name) + ": --try does not wait. Use either --try or --wait");
-  if (in.has("wait") || in.has("timeout")) w.patience = in.duration(in.has("wait") ? "wait" : "timeout", {});
-  if (in.has("try")) w.patience = std::chrono::milliseconds(0);
+  if (in.has("wait") || in.has("timeout")) w.wait_max = in.duration(in.has("wait") ? "wait" : "timeout", {});
+  if (in.has("try")) w.wait_max = std::chrono::milliseconds(0);
   for (std::size_t i = command_from; i < in.argument_count(); ++i) w.command.push_back(in.argument(i));
   if (in.has("kill-after")) {
     if (w.command.empty()) return usage(std::string(in.command().name) + ": --kill-after needs a COMMAND");

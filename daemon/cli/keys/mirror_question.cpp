@@ -1,6 +1,6 @@
 #include "daemon/cli/keys/mirror_question.hpp"
 
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/replication/mirror/key_span.hpp"
 
 namespace quorumd::cli {

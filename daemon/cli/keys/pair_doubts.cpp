@@ -1,6 +1,6 @@
 #include "daemon/cli/keys/pair_doubts.hpp"
 
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>

@@ -1,7 +1,7 @@
 #include "daemon/cli/keys/pair_lines.hpp"
 
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
 #include "daemon/kv/command.hpp"
 
 #include <absl/strings/match.h>

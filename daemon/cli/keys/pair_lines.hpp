@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/utf8.hpp"
-#include "daemon/cli/framework/command_error.hpp"
+#include "daemon/cli/framework/terminal/command_error.hpp"
 #include "daemon/cli/keys/csv_records.hpp"
 #include "daemon/cli/keys/json_dump.hpp"
 #include "daemon/cli/keys/pair_doubts.hpp"

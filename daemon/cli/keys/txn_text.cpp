@@ -3,7 +3,7 @@
 #include "config/exit_codes.hpp"
 #include "config/utf8.hpp"
 #include "config/values.hpp"
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <boost/system/result.hpp>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/framework/command_error.hpp"
+#include "daemon/cli/framework/terminal/command_error.hpp"
 #include "daemon/kv/command.hpp"
 
 #include <deque>

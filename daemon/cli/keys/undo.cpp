@@ -4,20 +4,22 @@
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/types/hex.hpp"
 #include "coro/utc.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/encryption.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/key_versions.hpp"
-#include "daemon/cli/framework/node_settings.hpp"
-#include "daemon/cli/framework/progress_bar.hpp"
-#include "daemon/cli/framework/streams.hpp"
-#include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/framework/time_text.hpp"
-#include "daemon/cli/keys/undo_preview.hpp"
-#include "daemon/cli/keys/undo_writer.hpp"
+#include "daemon/cli/framework/access/encryption.hpp"
+#include "daemon/cli/framework/access/node_settings.hpp"
+#include "daemon/cli/framework/access/streams.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/progress_bar.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/terminal/time_text.hpp"
+#include "daemon/client/key_versions.hpp"
+#include "daemon/client/undo/undo_goal.hpp"
+#include "daemon/client/undo/undo_preview.hpp"
+#include "daemon/client/undo/undo_writer.hpp"
 #include "daemon/node/state/recovery/saved_keyspace.hpp"
 #include "daemon/server/options.hpp"
 
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 namespace quorumd::cli {
@@ -27,43 +29,96 @@ namespace {
 /// The revision that --to names.
 result<revision> undo_revision(const std::string& text, const kv::history_facts& history, revision current,
                                std::uint64_t now_ms) {
-  const kv::revision_times& times = history.times;
-  std::optional<revision> at;
-  if (const auto number = config::parse_count(text)) {
-    at = revision(*number);
-    if (!*at || *at > current)
-      return usage("undo: there is no revision " + text + "; the newest is " + std::to_string(current.value()));
-  } else {
-    const auto then_ms = parse_past_time(text, now_ms);
-    if (!then_ms) return then_ms.error();
-    if (*then_ms > now_ms)
-      return usage("undo: " + coro::utc_text(*then_ms) + " is in the future; the cluster's time is " +
-                   coro::utc_text(now_ms));
-    at = times.before(static_cast<kv::unix_seconds>(*then_ms / 1000), current);
-    if (!at)
-      return error(
-          config::exit_code::unavailable,
-          "the cluster does not know its revision at " + coro::utc_text(*then_ms) +
-              ", because the members' clocks disagreed, or because etcd, HotStuff and earlier versions "
-              "record no times. Find the mistake with 'quorumd history KEY', and give --to the revision before it");
-    const auto is_later = [&](const kv::time_span& s) {
-      return s.first > history.compacted && s.first <= *at && s.until_s >= *then_ms / 1000;
-    };
-    if (std::ranges::any_of(times.all(), is_later))
-      return usage("undo: the cluster's clock went back, so that time is ambiguous. Give --to a revision: see 'quorumd "
-                   "history KEY'");
-    if (*at == revision(1))
-      return usage("undo: the store was empty at " + coro::utc_text(*then_ms) +
-                   ". Choose a later time, or --to 1 to delete the prefix");
+  const auto number = config::parse_count(text);
+  const result<std::uint64_t> then_ms = number ? 0 : parse_past_time(text, now_ms);
+  if (!then_ms) return then_ms.error();
+  const std::string then = coro::utc_text(*then_ms);
+  if (*then_ms > now_ms)
+    return usage(fmt::format("undo: {} is in the future; the cluster's time is {}", then, coro::utc_text(now_ms)));
+  const client::undo_goal goal =
+      number ? client::goal_at_revision(revision(*number), history, current)
+             : client::goal_at_time(static_cast<kv::unix_seconds>(*then_ms / 1000), history, current);
+  switch (goal.why) {
+    using enum client::undo_goal::obstacle;
+  case none:
+    return goal.at;
+  case no_such_revision:
+    return usage(fmt::format("undo: there is no revision {}; the newest is {}", text, current.value()));
+  case time_unknown:
+    return error(config::exit_code::unavailable,
+                 fmt::format("the cluster does not know its revision at {}, because the members' clocks disagreed, or "
+                             "because etcd, HotStuff and earlier versions record no times. Find the mistake with "
+                             "'quorumd history KEY', and give --to the revision before it",
+                             then));
+  case time_ambiguous:
+    return usage("undo: the cluster's clock went back, so that time is ambiguous. Give --to a revision: see 'quorumd "
+                 "history KEY'");
+  case store_was_empty:
+    return usage(
+        fmt::format("undo: the store was empty at {}. Choose a later time, or --to 1 to delete the prefix", then));
+  case compacted:
+    break;
   }
-  const revision oldest = history.compacted;
-  if (*at >= oldest) return *at;
-  const std::string when = span_text(times.of(oldest));
+  const std::string when = span_text(history.times.of(history.compacted));
   return error(config::exit_code::unavailable,
-               "that state is compacted. The oldest is --to " + std::to_string(oldest.value()) +
-                   (when.empty() ? "" : ", of " + when) +
-                   ". For an earlier one, use --from with a backup, or with a file of 'quorumd archive restore'");
+               fmt::format("that state is compacted. The oldest is --to {}{}. For an earlier one, use --from with a "
+                           "backup, or with a file of 'quorumd archive restore'",
+                           history.compacted.value(), when.empty() ? "" : ", of " + when));
 }
+
+std::string preview_text(const client::undo_summary& s, const std::string& goal, bool json) {
+  if (json) {
+    json_writer w;
+    w.begin_object().text("goal", goal).number("restore", s.restores).number("revert", s.reverts);
+    w.number("delete", s.deletes).number("leased", s.leased).number("copies", s.copies).key("changes").begin_array();
+    for (const auto& [action, key] : s.examples) w.begin_object().text("action", action).bytes("key", key).end_object();
+    return w.end_array().end_object().line();
+  }
+  std::string out;
+  for (const auto& [action, key] : s.examples) out += fmt::format("{}\t{}\n", action, escaped_text(key));
+  if (const std::uint64_t more = s.steps() + s.leased + s.copies - s.examples.size(); more != 0)
+    out += fmt::format("and {} more; --dry-run lists all\n", grouped(more));
+  out += fmt::format("back to {}: restore {}, revert {}, delete {}\n", goal, counted(s.restores, "deleted key"),
+                     counted(s.reverts, "changed key"), counted(s.deletes, "new key"));
+  if (s.leased != 0) out += fmt::format("left out: {}\n", counted(s.leased, "leased key"));
+  if (s.copies != 0) out += fmt::format("left out: {} of copies and their checkpoints\n", counted(s.copies, "key"));
+  return out;
+}
+
+std::string report_text(client::undo_report r, bool json) {
+  for (std::string& key : r.some_newer) key = escaped_text(key);
+  if (json) {
+    json_writer w;
+    w.begin_object().number("written", r.written).number("newer", r.newer).texts("some_newer", r.some_newer);
+    return w.number("copies", r.copies).end_object().line();
+  }
+  std::string out;
+  for (const std::string& key : r.some_newer) out += fmt::format("newer\t{}\n", key);
+  out += fmt::format("wrote {}\n", counted(r.written, "key"));
+  if (r.newer != 0) out += fmt::format("left alone: {} that changed after the preview\n", counted(r.newer, "key"));
+  if (r.copies != 0) out += fmt::format("left out: {} of copies\n", counted(r.copies, "key"));
+  return out;
+}
+
+class undo_display final : public client::undo_observer {
+ public:
+  undo_display(coro::loop& l, const char* verb)
+      : loop_(l)
+      , bar_(verb, l.now()) {}
+
+  void progress(double share, std::uint64_t keys) override { bar_.update(share, keys, loop_.now()); }
+  void deletions_missed() override {
+    remark("changes since the preview are compacted, so a key that was created and deleted meanwhile may return");
+  }
+  void too_large(std::string_view key, const client::call_error& e) override {
+    remark(fmt::format("cannot write {}: {}", shown(key), e.message()));
+  }
+  void clear() { bar_.clear(); }
+
+ private:
+  coro::loop& loop_;
+  progress_bar bar_;
+};
 
 /// Without --from-keyspace, a file with several keyspaces must not be guessed at: a port or a certificate may have
 /// selected a tenant.
@@ -87,14 +142,14 @@ class undo_dialogue {
   undo_dialogue(command_context& s, const invocation& in)
       : session_(s)
       , in_(in) {
-    set_prefix(keys_.key, keys_.range_end, in.text("prefix"));
+    client::set_prefix(keys_.key, keys_.range_end, in.text("prefix"));
   }
 
   coro::task<int> run() {
     const client::call_result greeted = co_await locate({});
     if (!greeted) co_return complain(greeted.error());
     if (const auto found = find_plan(); !found) co_return complain(found.error());
-    auto plan = undo_plan::open(files_, path_);
+    auto plan = client::undo_plan::open(files_, path_);
     int code = config::exit_code::ok;
     is_new_ = !plan;
     if (plan && in_.has("dry-run") && plan->origin().source == own_source()) co_return list_rest(*plan);
@@ -103,7 +158,7 @@ class undo_dialogue {
       code = confirm_again(plan->origin());
     } else if (plan.error().code == storage::error_code::not_found) {
       code = co_await preview();
-      plan = undo_plan::open(files_, path_);
+      plan = client::undo_plan::open(files_, path_);
       if (!plan && plan.error().code == storage::error_code::not_found) co_return code;
     }
     if (code != config::exit_code::ok) co_return code;
@@ -149,7 +204,7 @@ class undo_dialogue {
     return says_yes("Write these changes?") ? config::exit_code::ok : complain(usage("undo: nothing was changed"));
   }
 
-  [[nodiscard]] int confirm_again(const undo_origin& o) const {
+  [[nodiscard]] int confirm_again(const client::undo_origin& o) const {
     const std::string what = o.source + " was interrupted after its preview of " + coro::utc_text(o.unix_ms);
     const std::string give_up = ". To give it up, remove " + path_ + ", which may have the last copy of the old values";
     if (o.source != own_source()) return complain(usage(what + ". Run it again to finish it" + give_up));
@@ -157,13 +212,13 @@ class undo_dialogue {
     return confirm();
   }
 
-  [[nodiscard]] int list_rest(undo_plan& plan) const {
+  [[nodiscard]] int list_rest(client::undo_plan& plan) const {
     remark("these steps remain of the interrupted undo in " + path_);
     for (int code = config::exit_code::ok;;) {
       const auto steps = plan.next();
       if (!steps) return complain(steps.error());
       std::string out;
-      for (const undo_step& s : *steps)
+      for (const client::undo_step& s : *steps)
         out += session_.json
                    ? json_writer().begin_object().text("action", s.action()).bytes("key", s.key).end_object().line()
                    : s.action() + ('\t' + escaped_text(s.key)) + '\n';
@@ -179,7 +234,7 @@ class undo_dialogue {
     const auto* const told = body_of<client::health_reply>(health);
     const std::uint64_t now_ms =
         told != nullptr && told->unix_ms != 0 ? told->unix_ms : coro::steady_clock().calendar_ms();
-    const client::call_result versions = co_await read_versions(&session_, keys_.key, {}, 1, false);
+    const client::call_result versions = co_await client::read_versions(&session_, keys_.key, {}, 1, false);
     const client::call_result present = co_await locate({});
     if (!versions || !present) co_return complain((versions ? present : versions).error());
     const kv::range_reply& past = *body_of<kv::range_reply>(versions);
@@ -189,24 +244,30 @@ class undo_dialogue {
                : undo_revision(in_.text("to"), *past.history, past.revision ? past.revision : here.revision, now_ms);
     if (!goal) co_return complain(goal.error());
 
-    auto file = new_file::create(files_, in_.has("dry-run") ? temporary_directory() : storage::parent_of(path_));
+    auto file =
+        storage::new_file::create(files_, in_.has("dry-run") ? temporary_directory() : storage::parent_of(path_));
     if (!file) co_return complain(file.error());
-    undo_draft draft(std::move(*file),
-                     {own_source(), {here.ancestry.value_or(kv::ancestry()).present, here.revision}, now_ms});
-    undo_preview changes(session_, draft, in_.has("only-deleted"), in_.has("dry-run") ? SIZE_MAX : 10);
-    state_walk old(session_, keys_, *goal, saved->get());
-    state_walk now(session_, keys_, here.revision);
-    int code = co_await changes.compare(&old, &now);
+    client::undo_draft draft(std::move(*file),
+                             {own_source(), {here.ancestry.value_or(kv::ancestry()).present, here.revision}, now_ms});
+    undo_display display(session_.loop, "compared");
+    client::undo_preview changes(session_, draft, display, in_.has("only-deleted"), in_.has("dry-run") ? SIZE_MAX : 10);
+    client::state_walk old(session_, keys_, *goal, saved->get());
+    client::state_walk now(session_, keys_, here.revision);
+    const client::undo_failure failed = co_await changes.compare(&old, &now);
+    display.clear();
+    if (const auto* e = std::get_if<client::call_error>(&failed)) co_return complain(*e);
+    if (const auto* e = std::get_if<storage::error>(&failed)) co_return complain(*e);
+
     const std::string when = span_text((*saved ? (*saved)->times() : past.history->times).of(*goal));
-    if (code == config::exit_code::ok)
-      code = print(changes.text("revision " + std::to_string(goal->value()) + (when.empty() ? "" : " of " + when)));
-    if (code != config::exit_code::ok || changes.is_empty() || in_.has("dry-run")) co_return code;
+    const std::string named = fmt::format("revision {}{}", goal->value(), when.empty() ? "" : " of " + when);
+    int code = print(preview_text(changes.summary(), named, session_.json));
+    if (code != config::exit_code::ok || changes.summary().steps() == 0 || in_.has("dry-run")) co_return code;
     if (code = confirm(); code != config::exit_code::ok) co_return code;
     const auto published = draft.publish(path_);
     co_return published ? code : complain(published.error());
   }
 
-  coro::task<int> carry_out(undo_plan* plan) {
+  coro::task<int> carry_out(client::undo_plan* plan) {
     const kv::history_point preview = plan->origin().preview;
     const client::call_result present = co_await locate(preview);
     if (!present) co_return interrupted(present.error());
@@ -215,22 +276,16 @@ class undo_dialogue {
       co_return complain(
           usage("undo: this is not the cluster of the preview, or it was restored since. Choose another --plan than " +
                 path_));
-    undo_writer writer(session_, keys_, preview.at);
-    progress_bar bar("written", session_.loop.now());
-    undo_writer::failure failed = co_await writer.follow_to(here.revision);
-    while (!failed) {
-      const auto steps = plan->next();
-      if (!steps) co_return complain(steps.error());
-      if (steps->empty()) break;
-      failed = co_await writer.write(*steps);
-      if (const auto marked = failed ? storage::result<void>() : plan->mark_done(writer.take_too_large()); !marked)
-        co_return complain(marked.error());
-      bar.update(plan->share_done(), writer.written(), session_.loop.now());
-    }
-    bar.clear();
-    const int code = print(writer.report());
+    undo_display display(session_.loop, "written");
+    client::undo_writer writer(session_, keys_, *plan, display);
+    const client::undo_failure stopped = co_await writer.run(here.revision);
+    display.clear();
+    if (const auto* e = std::get_if<storage::error>(&stopped)) co_return complain(*e);
+    std::optional<client::call_error> failed;
+    if (const auto* e = std::get_if<client::call_error>(&stopped)) failed = *e;
+    const int code = print(report_text(writer.report(), session_.json));
     const bool is_denied =
-        failed && is_new_ && writer.written() == 0 &&
+        failed && is_new_ && writer.report().written == 0 &&
         (failed->store().code() == kv::errc::permission_denied || failed->code() == wire::request_errc::denied);
     if (plan->has_postponed() && !failed)
       failed.emplace(wire::request_errc::too_large, "", "raise the members' limits.request_bytes_max for the rest");
@@ -238,7 +293,7 @@ class undo_dialogue {
     if (const auto removed = files_.remove(path_); !removed && removed.error().code != storage::error_code::not_found)
       co_return complain(removed.error());
     if (failed) co_return complain(*failed);
-    co_return writer.is_complete() ? code : config::exit_code::absent;
+    co_return writer.report().newer == 0 ? code : config::exit_code::absent;
   }
 
   [[nodiscard]] int interrupted(const client::call_error& e) const {
@@ -250,7 +305,7 @@ class undo_dialogue {
   command_context& session_;
   const invocation& in_;
   storage::posix_files files_;
-  key_range keys_;
+  client::key_range keys_;
   std::string path_;   ///< the plan's
   bool is_new_ = true; ///< this process has made the plan
 };

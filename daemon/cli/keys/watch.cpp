@@ -1,12 +1,12 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/guarded_command.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/keys/key_range.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
+#include "daemon/client/guard/guarded_command.hpp"
 #include "daemon/client/restore_detector.hpp"
 
 #include <algorithm>
@@ -26,7 +26,7 @@ constexpr std::chrono::milliseconds tries_every{500};
 constexpr std::chrono::seconds probes_every{5};
 
 struct watch_wanted {
-  key_range range;
+  client::key_range range;
   revision start;
   bool no_put = false;
   bool no_delete = false;
@@ -105,15 +105,16 @@ class watch_output {
 
  private:
   bool run(const kv::event& e) {
-    guarded_command command(wanted_.command, {{"QUORUMD_WATCH_REVISION", std::to_string(e.kv.mod_revision.value())},
-                                              {"QUORUMD_WATCH_EVENT", std::string(kind_of(e))},
-                                              {"QUORUMD_WATCH_KEY", std::string(e.kv.key)},
-                                              {"QUORUMD_WATCH_VALUE", std::string(e.kv.value)},
-                                              {"QUORUMD_WATCH_PREV", std::string(e.prev ? e.prev->value : "")}});
+    client::guarded_command command(wanted_.command,
+                                    {{"QUORUMD_WATCH_REVISION", std::to_string(e.kv.mod_revision.value())},
+                                     {"QUORUMD_WATCH_EVENT", std::string(kind_of(e))},
+                                     {"QUORUMD_WATCH_KEY", std::string(e.kv.key)},
+                                     {"QUORUMD_WATCH_VALUE", std::string(e.kv.value)},
+                                     {"QUORUMD_WATCH_PREV", std::string(e.prev ? e.prev->value : "")}});
     command.wait();
     const auto ended = command.outcome();
     if (ended.has_error()) {
-      code_ = complain(ended.error());
+      code_ = complain(usage(wanted_.command.front() + ": " + ended.error().message()));
       return false;
     }
     code_ = *ended;

@@ -1,14 +1,14 @@
 #include "config/exit_codes.hpp"
 #include "config/values.hpp"
-#include "daemon/cli/framework/args.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/encryption.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/keyspace_calls.hpp"
-#include "daemon/cli/framework/node_metrics.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/access/encryption.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/views/keyspace_calls.hpp"
+#include "daemon/cli/framework/views/node_metrics.hpp"
 #include "daemon/cli/keyspaces/keyspace_load.hpp"
 #include "daemon/cli/keyspaces/keyspace_options.hpp"
 #include "daemon/health/assessment.hpp"
@@ -62,8 +62,8 @@ std::string keyspace_list_text(std::span<const client::keyspace_row> rows, bool 
   std::vector<std::vector<std::string>> lines{{"NAME", "STATE", "ADMITS", "KEYS", "SIZE", "QUOTA", "REVISION"}};
   for (const client::keyspace_row& row : rows)
     lines.push_back({row.record.name, keyspace_state_name(row.record.state), admitted_by(row), grouped(row.keys),
-                     short_bytes(static_cast<double>(row.stored_bytes)),
-                     short_bytes(static_cast<double>(row.record.settings.quota_bytes)),
+                     size_text(static_cast<double>(row.stored_bytes)),
+                     size_text(static_cast<double>(row.record.settings.quota_bytes)),
                      std::to_string(row.revision.value())});
   return in_columns(lines);
 }
@@ -93,7 +93,7 @@ std::string keyspace_text(const client::keyspace_row& row, bool json) {
       {"queues-bytes", limit(s.queues_bytes_max, config::format_size)},
       {"revision", std::to_string(row.revision.value())},
       {"keys", grouped(row.keys)},
-      {"size", short_bytes(static_cast<double>(row.stored_bytes))},
+      {"size", size_text(static_cast<double>(row.stored_bytes))},
       {"leases", grouped(row.leases)},
       {"watches", grouped(row.watches) + " on this member"}};
   return in_columns(lines);

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/cli/framework/args.hpp"
-#include "daemon/cli/framework/keyspace_calls.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
+#include "daemon/cli/framework/views/keyspace_calls.hpp"
 #include "daemon/kv/store.hpp"
 
 #include <memory>

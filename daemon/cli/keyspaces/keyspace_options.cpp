@@ -1,7 +1,7 @@
 #include "daemon/cli/keyspaces/keyspace_options.hpp"
 
 #include "config/values.hpp"
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/framework/args.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
 #include "daemon/protocol/keyspaces.hpp"
 
 #include <cstdint>

@@ -3,14 +3,14 @@
 #include "config/exit_codes.hpp"
 #include "config/host_limits.hpp"
 #include "config/values.hpp"
-#include "daemon/cli/framework/command_error.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/node_settings.hpp"
-#include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/local/etcd_data_dir.hpp"
+#include "daemon/cli/framework/access/node_settings.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/command_error.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/local/srv_discovery.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/daemon.hpp"
+#include "daemon/server/takeover/etcd_data_dir.hpp"
 #include "daemon/server/version/version.hpp"
 #include "daemon/telemetry/logging.hpp"
 #include "wire/tls/authority.hpp"
@@ -74,7 +74,7 @@ result<void> send_log_to(const std::string& outputs) {
   return {};
 }
 
-storage::result<void> prepare_data(etcd_data_dir& directory, const config::etcd_flags& flags,
+storage::result<void> prepare_data(daemon::etcd_data_dir& directory, const config::etcd_flags& flags,
                                    const config::settings& s) {
   if (auto prepared = directory.prepare(s); !prepared) return prepared;
   directory.warn_if_alone();
@@ -104,7 +104,7 @@ int run_etcd(const invocation& in) {
     return fail_as_etcd(error);
   };
   const std::string founding_name = config::founding_name_of(*flags); // before the data directory overrides the flags
-  etcd_data_dir directory(*flags);
+  daemon::etcd_data_dir directory(*flags, remark);
   if (only_prints)
     directory.name_cluster(*flags);
   else if (const auto planned = directory.plan(*flags); !planned)

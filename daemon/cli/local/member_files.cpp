@@ -2,7 +2,7 @@
 
 #include "config/exit_codes.hpp"
 #include "config/values.hpp"
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>

@@ -1,9 +1,9 @@
 #include "config/config.hpp"
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/target.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/target.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <sys/socket.h>
 #include <sys/un.h>

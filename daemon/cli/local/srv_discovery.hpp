@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/etcd_flags.hpp"
-#include "daemon/cli/framework/command_error.hpp"
+#include "daemon/cli/framework/terminal/command_error.hpp"
 
 namespace quorumd::cli {
 

@@ -1,9 +1,9 @@
-#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
 
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/client_rows.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/views/client_rows.hpp"
 
 #include <absl/strings/numbers.h>
 #include <algorithm>
@@ -17,7 +17,7 @@ coro::task<client_sight> ask_all_members(command_context* s, client::clients_req
   client::client_options way = s->options;
   const std::string only = way.endpoints.front().socket_path.empty() ? "" : std::exchange(way.keyspace, "");
   client::client direct(s->loop, s->network, s->entropy, way);
-  command_context whole{s->loop, s->network, s->entropy, direct, way, s->timeout};
+  command_context whole{{s->loop, s->network, s->entropy, direct, way, s->timeout}};
   fleet f(only.empty() ? *s : whole, {});
   client_sight seen = co_await ask_clients(&f, r);
   co_await f.stop();

@@ -1,8 +1,8 @@
 #include "daemon/cli/measuring/latency_table.hpp"
 
 #include "config/phrases/plain_line.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
 #include "daemon/health/rows.hpp"
 
 #include <algorithm>
@@ -26,9 +26,9 @@ struct line {
 std::string amount(double value, client::metric_unit unit) {
   switch (unit) {
   case client::metric_unit::nanoseconds:
-    return short_time(value);
+    return duration_text(phrases::nanoseconds(value), time_style::measured);
   case client::metric_unit::bytes:
-    return short_bytes(value);
+    return size_text(value);
   default:
     return short_number(value);
   }
@@ -188,16 +188,6 @@ class node_table {
   std::string out_;
 };
 
-std::string span_text(std::chrono::milliseconds span) {
-  char text[64];
-  const auto seconds = static_cast<double>(span.count()) / 1000;
-  if (seconds < 120)
-    std::snprintf(text, sizeof text, "%.1f s", seconds);
-  else
-    std::snprintf(text, sizeof text, "%.0f min", seconds / 60);
-  return text;
-}
-
 std::chrono::milliseconds window(const client::metrics_reply& now, const client::metrics_reply* earlier) {
   return earlier == nullptr ? now.up : now.up - earlier->up;
 }
@@ -250,15 +240,15 @@ std::string latency_table(const node_sight& n, const client::metrics_reply* earl
     return span.count() == 0 ? std::string("0") : short_number(count / (static_cast<double>(span.count()) / 1000));
   };
   out += std::string(", ") + client::name_of(n.row.role) + ", " + (earlier == nullptr ? "since its start " : "over ") +
-         span_text(span) + (earlier == nullptr ? " ago" : "") + ": " + per_second("put.whole") + " puts/s, " +
-         per_second("read.whole") + " reads/s\n";
+         duration_text(span, time_style::window) + (earlier == nullptr ? " ago" : "") + ": " + per_second("put.whole") +
+         " puts/s, " + per_second("read.whole") + " reads/s\n";
   if (n.row.timing) out += "  " + health::patience_text(*n.row.timing) + "\n\n";
   return out + node_table(n, earlier).text();
 }
 
 std::string mailbox_table(const node_sight& n, const client::metrics_reply* earlier) {
   std::string out = escaped_text(n.row.name);
-  out += ", " + span_text(window(*n.metrics, earlier)) + "\n";
+  out += ", " + duration_text(window(*n.metrics, earlier), time_style::window) + "\n";
   return out + node_table(n, earlier).mailboxes();
 }
 

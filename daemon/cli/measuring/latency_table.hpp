@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/framework/node_metrics.hpp"
+#include "daemon/cli/framework/views/node_metrics.hpp"
 
 #include <chrono>
 #include <string>

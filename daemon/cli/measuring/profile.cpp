@@ -1,10 +1,10 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/node_settings.hpp"
-#include "daemon/cli/framework/streams.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/access/node_settings.hpp"
+#include "daemon/cli/framework/access/streams.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/measuring/latency_table.hpp"
 
 #include <cerrno>

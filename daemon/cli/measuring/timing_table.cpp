@@ -1,8 +1,8 @@
 #include "daemon/cli/measuring/timing_table.hpp"
 
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/group_status.hpp"
-#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/views/group_status.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -11,18 +11,13 @@
 namespace quorumd::cli {
 namespace {
 
-using client::timeout_text;
-
 double in_milliseconds(std::chrono::microseconds time) {
   return static_cast<double>(time.count()) / 1000;
 }
 
 std::string observed_text(std::chrono::microseconds time) {
   using namespace std::chrono_literals;
-  if (time >= 23h) return "the last day";
-  if (time >= 2h) return counted(static_cast<std::uint64_t>(time / 1h), "hour");
-  if (time >= 2min) return counted(static_cast<std::uint64_t>(time / 1min), "minute");
-  return counted(static_cast<std::uint64_t>(time / 1s), "second");
+  return time >= 23h ? "the last day" : duration_text(time, time_style::in_words);
 }
 
 std::string alarms_text(std::uint32_t alarms) {
@@ -33,13 +28,14 @@ std::string alarms_text(std::uint32_t alarms) {
 std::string other_timeouts(const client::timing_report& t) {
   const auto configured = std::ranges::find(t.line.alarms, t.configured, &client::alarm_count::timeout);
   const std::uint32_t alarms = configured == t.line.alarms.end() ? 0 : configured->alarms;
-  std::string out = "  election_timeout " + timeout_text(t.configured) + ": " +
+  std::string out = "  election_timeout " + duration_text(t.configured, time_style::timeout) + ": " +
                     (alarms == 0 ? "no false alarm" : counted(alarms, "false alarm")) + " in " +
                     observed_text(t.line.observed);
   for (const client::alarm_count& c : t.line.alarms)
-    if (c.timeout != t.configured) out += "; " + timeout_text(c.timeout) + ": " + alarms_text(c.alarms);
-  return out + "\n  measured timeout, now " + timeout_text(t.advised) + ": " + alarms_text(t.line.advised_alarms) +
-         "\n";
+    if (c.timeout != t.configured)
+      out += "; " + duration_text(c.timeout, time_style::timeout) + ": " + alarms_text(c.alarms);
+  return out + "\n  measured timeout, now " + duration_text(t.advised, time_style::timeout) + ": " +
+         alarms_text(t.line.advised_alarms) + "\n";
 }
 
 std::string paragraph_of(std::span<const client::status_row> rows, const client::status_row& r) {
@@ -57,13 +53,14 @@ std::string paragraph_of(std::span<const client::status_row> rows, const client:
   out += std::string(" (raft.timing: ") + client::name_of(t.mode) + ")\n  " + health::patience_text(t) + "\n";
   if (t.mode == client::timing_mode::fixed) return out;
   if (t.false_elections != 0) out += "  " + counted(t.false_elections, "false election") + " since its start\n";
-  if (leads) return out + "  a heartbeat leaves every " + timeout_text(t.heartbeat) + "\n";
+  if (leads) return out + "  a heartbeat leaves every " + duration_text(t.heartbeat, time_style::timeout) + "\n";
   if (t.line.alarms.empty() && t.heartbeat.count() == 0 && r.leader)
     return out + "  nothing is measured: the leader has fixed timing, or runs an older version\n";
   if (t.line.alarms.empty()) return out + "  nothing is measured yet\n";
-  return out + "  the leader was late by " + timeout_text(t.line.largest) + " at most in " +
+  return out + "  the leader was late by " + duration_text(t.line.largest, time_style::timeout) + " at most in " +
          observed_text(std::min<std::chrono::microseconds>(t.line.observed, std::chrono::minutes(10))) + ", and by " +
-         timeout_text(t.line.percentile) + " at p99.9 of " + observed_text(t.line.observed) + "\n" + other_timeouts(t);
+         duration_text(t.line.percentile, time_style::timeout) + " at p99.9 of " + observed_text(t.line.observed) +
+         "\n" + other_timeouts(t);
 }
 
 void append_line(json_writer& w, const client::line_report& line) {

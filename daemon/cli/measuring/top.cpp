@@ -1,8 +1,8 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/screen.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/measuring/screen.hpp"
 #include "daemon/cli/measuring/top_frame.hpp"
 
 #include <unistd.h>

@@ -1,7 +1,7 @@
 #include "daemon/cli/measuring/top_frame.hpp"
 
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/node_metrics.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/views/node_metrics.hpp"
 
 #include <absl/strings/str_split.h>
 
@@ -56,7 +56,8 @@ class course {
 };
 
 std::string quantile(const metrics::histogram& h, double q) {
-  return h.count() == 0 ? "-" : short_time(static_cast<double>(h.quantile(q)));
+  return h.count() == 0 ? "-"
+                        : duration_text(phrases::nanoseconds(static_cast<double>(h.quantile(q))), time_style::measured);
 }
 
 std::array<std::string, frame_columns> row_of(const node_sight& n, const client::metrics_reply* earlier) {
@@ -66,7 +67,7 @@ std::array<std::string, frame_columns> row_of(const node_sight& n, const client:
   r[1] = n.row.error.empty() ? client::role_of(n.row) : "unreachable";
   if (n.row.error.empty()) {
     r[12] = short_number(static_cast<double>(n.row.lag));
-    if (!n.row.of_keyspace) r[16] = short_bytes(static_cast<double>(n.row.disk_bytes));
+    if (!n.row.of_keyspace) r[16] = size_text(static_cast<double>(n.row.disk_bytes));
     if (n.row.has_store()) r[17] = short_number(static_cast<double>(n.row.keys));
   }
   if (!n.metrics) return r;
@@ -75,7 +76,7 @@ std::array<std::string, frame_columns> row_of(const node_sight& n, const client:
     queued += reading_of(*n.metrics, queue);
   r[11] = short_number(static_cast<double>(queued));
   r[13] = std::to_string(reading_of(*n.metrics, "client.connections"));
-  r[15] = short_bytes(static_cast<double>(reading_of(*n.metrics, "process.resident_bytes")));
+  r[15] = size_text(static_cast<double>(reading_of(*n.metrics, "process.resident_bytes")));
   const course c(n, earlier);
   if (!c.known()) return r;
   const metrics::histogram puts = c.get("put.whole");
@@ -177,8 +178,8 @@ std::vector<std::string> keyspace_frame(const keyspace_sight& now, const keyspac
       return old > row.*counter ? "-" : short_number(static_cast<double>(row.*counter - old) / seconds);
     };
     cells.push_back({row.record.name, rate(&client::keyspace_row::writes), rate(&client::keyspace_row::requests),
-                     short_number(static_cast<double>(row.keys)), short_bytes(static_cast<double>(row.stored_bytes)),
-                     short_bytes(static_cast<double>(row.record.settings.quota_bytes)),
+                     short_number(static_cast<double>(row.keys)), size_text(static_cast<double>(row.stored_bytes)),
+                     size_text(static_cast<double>(row.record.settings.quota_bytes)),
                      short_number(static_cast<double>(row.watches))});
   }
   std::string text = "\nThe busiest and largest of " + counted(now.total, "keyspace") + "; requests and watches at ";

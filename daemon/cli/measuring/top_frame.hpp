@@ -1,8 +1,8 @@
 #pragma once
 
-#include "daemon/cli/framework/client_rows.hpp"
-#include "daemon/cli/framework/keyspace_calls.hpp"
-#include "daemon/cli/framework/node_metrics.hpp"
+#include "daemon/cli/framework/views/client_rows.hpp"
+#include "daemon/cli/framework/views/keyspace_calls.hpp"
+#include "daemon/cli/framework/views/node_metrics.hpp"
 
 #include <cstddef>
 #include <cstdint>

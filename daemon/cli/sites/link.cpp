@@ -2,15 +2,15 @@
 #include "config/validate.hpp"
 #include "config/values.hpp"
 #include "coro/utc.hpp"
-#include "daemon/cli/framework/args.hpp"
-#include "daemon/cli/framework/ca_folder.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/link_rows.hpp"
-#include "daemon/cli/framework/target.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/ca_folder.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/access/target.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/views/link_rows.hpp"
 #include "daemon/cli/sites/link_accept.hpp"
 #include "daemon/cli/sites/site_accounts.hpp"
 #include "daemon/kv/copies.hpp"
@@ -26,12 +26,8 @@ namespace {
 
 using config::exit_code::ok;
 
-/// Rounds up, so that an age is never understated.
 std::string age_text(std::optional<std::chrono::milliseconds> age, bool by_calendar = false) {
-  if (!age) return "unknown";
-  const std::int64_t s = std::chrono::ceil<std::chrono::seconds>(*age).count();
-  const auto in = [s](std::int64_t unit, const char* name) { return std::to_string((s + unit - 1) / unit) + name; };
-  return (by_calendar ? "~" : "") + (s < 300 ? in(1, "s") : s < 18'000 ? in(60, "m") : in(3600, "h"));
+  return !age ? "unknown" : (by_calendar ? "~" : "") + duration_text(*age, time_style::at_most);
 }
 
 std::string sites_table(const std::vector<client::site_row>& sites) {
@@ -48,7 +44,7 @@ std::string sites_table(const std::vector<client::site_row>& sites) {
 /// Scripts take each line after the first for a link, and the words after BYTES for its note. So sizes and sites need
 /// `shows_all`.
 std::string links_table(const std::vector<client::link_row>& rows, bool shows_all) {
-  const auto size = [](std::uint64_t bytes) { return short_bytes(static_cast<double>(bytes)); };
+  const auto size = [](std::uint64_t bytes) { return size_text(static_cast<double>(bytes)); };
   std::vector<std::vector<std::string>> lines{{"PREFIX", "HERE", "OTHER", "MODE", "AGE", "WHOLE", "REVISION", "BYTES"}};
   if (shows_all) lines.back().insert(lines.back().end(), {"SIZE", "LIMIT"});
   for (const client::link_row& r : rows) {

@@ -1,8 +1,8 @@
 #include "daemon/cli/sites/link_accept.hpp"
 
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/sites/site_accounts.hpp"
 #include "daemon/node/hotstuff/ledger/charter.hpp"
 #include "daemon/replication/link/marks/mark.hpp"
@@ -29,7 +29,7 @@ coro::task<std::string> objection_to_accept(command_context* s, std::string pref
         co_return shown(r.prefix) + " is a copy in this cluster. Run this at its source, or 'quorumd link reset' here";
     }
     for (const client::site_row& site : links->sites)
-      if (const auto end = site.error.find(": "); end != std::string::npos) linked.push_back(site.error.substr(0, end));
+      if (const auto failing = site.failing_prefix()) linked.push_back(*failing);
   }
   if (std::ranges::any_of(linked, [&](const std::string& p) { return p.starts_with(prefix); })) co_return "";
   for (const std::string& p : linked)

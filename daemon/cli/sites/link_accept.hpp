@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
 
 #include <string>
 

@@ -2,9 +2,9 @@
 
 #include "config/exit_codes.hpp"
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/access/command_context.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/kv/copies.hpp"
 #include "daemon/replication/link/marks/fleet.hpp"
 #include "daemon/replication/link/marks/mark.hpp"

@@ -1,7 +1,7 @@
-#include "daemon/cli/framework/args.hpp"
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/other_words.hpp"
-#include "daemon/cli/framework/target.hpp"
+#include "daemon/cli/framework/access/target.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/grammar/other_words.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
+#include "consensus/storage/new_file.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "daemon/cli/cluster/backup_folder.hpp"
-#include "daemon/cli/framework/new_file.hpp"
 
 #include <doctest/doctest.h>
 
@@ -47,7 +47,7 @@ TEST_CASE("a new file gets its name when it is complete, and otherwise leaves no
   storage::posix_files files;
   const std::string name = dir.path + "/backup.snap";
   {
-    auto given_up = new_file::create(files, dir.path);
+    auto given_up = storage::new_file::create(files, dir.path);
     REQUIRE(given_up.has_value());
     REQUIRE((*given_up)->append("half").has_value());
     CHECK(files.open((*given_up)->path(), storage::file_system::mode::read).has_value());
@@ -55,14 +55,14 @@ TEST_CASE("a new file gets its name when it is complete, and otherwise leaves no
   }
   CHECK(files.list(dir.path)->empty());
   for (const std::string content : {"first", "the second"}) {
-    auto whole = new_file::create(files, dir.path);
+    auto whole = storage::new_file::create(files, dir.path);
     REQUIRE(whole.has_value());
     REQUIRE((*whole)->append(content).has_value());
     REQUIRE((*whole)->publish(name).has_value());
     CHECK(std::filesystem::file_size(name) == content.size());
   }
   CHECK(*files.list(dir.path) == std::vector<std::string>{"backup.snap"});
-  CHECK(new_file::create(files, dir.path + "/missing").has_error());
+  CHECK(storage::new_file::create(files, dir.path + "/missing").has_error());
 }
 
 } // namespace quorumd::cli

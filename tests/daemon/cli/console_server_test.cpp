@@ -159,7 +159,7 @@ coro::task<http_response> ask(test_loop* t, script_server* s, bool may_write, st
   const auto client = t->connect_to({s->endpoint()});
   client::client_options options;
   options.endpoints = {s->endpoint()};
-  cli::command_context context{t->loop, t->network, t->entropy, *client, options, 5s};
+  cli::command_context context{{t->loop, t->network, t->entropy, *client, options, 5s}};
   cli::fleet all(context, {});
   const cli::cluster_view view(context, all, "test");
   const cli::gate g(t->entropy);

@@ -1,5 +1,5 @@
-#include "daemon/cli/framework/args.hpp"
-#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/grammar/args.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
 
 #include <doctest/doctest.h>
 

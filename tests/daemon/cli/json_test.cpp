@@ -1,4 +1,4 @@
-#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal/json_output.hpp"
 
 #include <doctest/doctest.h>
 

@@ -106,7 +106,7 @@ coro::task<void> loads_blue(test_loop* t) {
   script_server server(t->loop, t->network, {has_blue<TakesParts>});
   const auto client = t->connect_to({server.endpoint()});
   const client::client_options options;
-  cli::command_context s{t->loop, t->network, t->entropy, *client, options, long_enough};
+  cli::command_context s{{t->loop, t->network, t->entropy, *client, options, long_enough}};
   auto loading = cli::load_keyspace(&s, "blue", {}, &store);
   const cli::keyspace_result row = co_await std::move(loading);
   CHECK(row.has_value() == TakesParts);

@@ -1,4 +1,4 @@
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/cli/measuring/latency_table.hpp"
 #include "daemon/cli/measuring/top_frame.hpp"
 
@@ -56,15 +56,15 @@ std::string line_with(const std::vector<std::string>& lines, const std::string& 
 
 // Numbers are short, regardless of their size.
 TEST_CASE("short numbers") {
-  CHECK(short_time(0) == "0ns");
-  CHECK(short_time(999) == "999ns");
-  CHECK(short_time(1234) == "1.23us");
-  CHECK(short_time(12'340'000) == "12.3ms");
-  CHECK(short_time(999'999) == "1.00ms");
-  CHECK(short_time(7.3e12) == "7300s");
+  CHECK(phrases::duration_text(phrases::nanoseconds(0), phrases::time_style::measured) == "0ns");
+  CHECK(phrases::duration_text(phrases::nanoseconds(999), phrases::time_style::measured) == "999ns");
+  CHECK(phrases::duration_text(phrases::nanoseconds(1234), phrases::time_style::measured) == "1.23us");
+  CHECK(phrases::duration_text(phrases::nanoseconds(12'340'000), phrases::time_style::measured) == "12.3ms");
+  CHECK(phrases::duration_text(phrases::nanoseconds(999'999), phrases::time_style::measured) == "1.00ms");
+  CHECK(phrases::duration_text(phrases::nanoseconds(7.3e12), phrases::time_style::measured) == "7300s");
   CHECK(short_number(950) == "950");
   CHECK(short_number(155'012) == "155k");
-  CHECK(short_bytes(1536) == "1.50KiB");
+  CHECK(size_text(1536) == "1.50KiB");
 }
 
 // The bars show the stages of a put one after the other. The commit takes seven tenths of the time and begins after the

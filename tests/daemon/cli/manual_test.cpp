@@ -1,6 +1,6 @@
-#include "daemon/cli/framework/commands.hpp"
-#include "daemon/cli/framework/completion.hpp"
-#include "daemon/cli/framework/manual.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/grammar/completion.hpp"
+#include "daemon/cli/framework/grammar/manual.hpp"
 
 #include "config/exit_codes.hpp"
 #include "config/keys.hpp"

@@ -2,7 +2,7 @@
 #include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
 #include "daemon/cli/cluster/voters_after.hpp"
-#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/grammar/commands.hpp"
 
 #include <doctest/doctest.h>
 

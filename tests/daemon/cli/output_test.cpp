@@ -1,7 +1,7 @@
 #include "daemon/cli/cluster/alarm.hpp"
 #include "daemon/cli/cluster/hash.hpp"
 #include "daemon/cli/cluster/status_command.hpp"
-#include "daemon/cli/framework/progress_bar.hpp"
+#include "daemon/cli/framework/terminal/progress_bar.hpp"
 #include "daemon/health/assessment.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <doctest/doctest.h>
 

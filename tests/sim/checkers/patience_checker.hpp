@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/phrases/units.hpp"
 #include "consensus/raft/ready.hpp"
 #include "coro/clock.hpp"
 #include "daemon/protocol/timing_report.hpp"
@@ -26,7 +27,7 @@ class patience_checker {
   /// Returns what is wrong, or an empty text.
   [[nodiscard]] std::string look(const rules& r, const client::timing_report& t, const raft::soft_state& soft,
                                  coro::time_point now) {
-    const std::string has = "has a patience of " + client::timeout_text(t.patience);
+    const std::string has = "has a patience of " + phrases::duration_text(t.patience, phrases::time_style::timeout);
     if (t.patience < r.least || t.patience > r.most) return has + ", beyond its bounds";
     if (soft.role == raft::role::follower && t.patience < 6 * t.heartbeat)
       return has + ", less than six of its leader's heartbeats";
@@ -37,8 +38,8 @@ class patience_checker {
     // The first step may come at once, and a clock that stood still may bring a second one.
     const auto steps = static_cast<double>(2 + (now - peak_->at) / r.minute);
     if (t.advised + r.tick >= peak_->patience * std::pow(0.9, steps)) return {};
-    return "lowered its patience from " + client::timeout_text(peak_->patience) + " to " +
-           client::timeout_text(t.advised) + ", by more than a tenth a minute";
+    return "lowered its patience from " + phrases::duration_text(peak_->patience, phrases::time_style::timeout) +
+           " to " + phrases::duration_text(t.advised, phrases::time_style::timeout) + ", by more than a tenth a minute";
   }
 
  private:

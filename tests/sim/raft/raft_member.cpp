@@ -1,7 +1,9 @@
 #include "tests/sim/raft/raft_member.hpp"
 
+#include "config/phrases/units.hpp"
 #include "consensus/raft/quorum.hpp"
 #include "consensus/storage/snapshot_file.hpp"
+#include "daemon/health/rows.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 
 #include <algorithm>
@@ -130,7 +132,8 @@ void raft_member::snapshot_installed(log_index index) {
 }
 
 void raft_member::patience_changed(std::chrono::microseconds before, const client::timing_report& t) {
-  host.note("has a patience of " + client::timeout_text(t.patience) + ": " + client::reason_text(t));
+  host.note("has a patience of " + phrases::duration_text(t.patience, phrases::time_style::timeout) + ": " +
+            health::reason_text(t));
   ++counters_[t.patience > before ? counter::patience_rose : counter::patience_fell];
 }
 

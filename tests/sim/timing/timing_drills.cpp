@@ -1,5 +1,6 @@
 #include "tests/sim/timing/timing_drills.hpp"
 
+#include "config/phrases/units.hpp"
 #include "daemon/node/group/group.hpp"
 
 #include <algorithm>
@@ -42,8 +43,8 @@ void timing_drills::fall_idle() {
          "an idle leader sends more heartbeats than configured");
   for (const node_id id : followers()) {
     const client::timing_report t = timing(id);
-    expect(t.line.largest < 10ms,
-           name_of(id) + " hears a punctual leader " + client::timeout_text(t.line.largest) + " late");
+    expect(t.line.largest < 10ms, name_of(id) + " hears a punctual leader " +
+                                      phrases::duration_text(t.line.largest, phrases::time_style::timeout) + " late");
     expect(t.patience == configured_,
            name_of(id) + " has another patience than the configured one with an idle leader");
   }

@@ -1,0 +1,134 @@
+#include "daemon/cli/framework/access/target.hpp"
+
+#include "config/client_contexts.hpp"
+#include "config/config.hpp"
+#include "config/exit_codes.hpp"
+#include "config/variables.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/client/endpoint_list.hpp"
+
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
+
+namespace quorumd::cli {
+namespace {
+
+std::string mistake_in(std::string_view endpoint) {
+  if (endpoint.empty()) return "an endpoint is empty. Expected HOST:PORT, or several with commas between";
+  if (endpoint.starts_with("unix:") || endpoint.starts_with('/'))
+    return "for an admin socket, use --socket PATH instead of " + shown(endpoint);
+  if (const auto scheme = endpoint.find("://"); scheme != std::string_view::npos && !endpoint.starts_with("http"))
+    return shown(endpoint.substr(0, scheme + 3)) + " is not supported. Expected HOST:PORT";
+  return "expected HOST:PORT, or several with commas between, and got " + shown(endpoint);
+}
+
+bool is_yes(std::string_view text) {
+  return text == "1" || text == "true" || text == "yes";
+}
+
+/// The option's value, else the variable's.
+std::string value_of(const invocation& in, std::string_view option, const char* variable) {
+  return in.has(option) ? in.text(option) : std::string(variable == nullptr ? "" : variable);
+}
+
+std::string variable_or_empty(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+} // namespace
+
+result<std::vector<client::client_endpoint>> parse_endpoints(std::string_view list, std::string_view source) {
+  client::endpoint_list read = client::parse_endpoint_list(list);
+  if (read.wrong) return usage(std::string(source) + ": " + mistake_in(*read.wrong));
+  return std::move(read.endpoints);
+}
+
+result<std::vector<client::client_endpoint>> find_endpoints(const invocation& in, const endpoint_variables& variables,
+                                                            bool socket_exists) {
+  if (in.has("endpoint")) return parse_endpoints(in.text("endpoint"), "--endpoint");
+  if (in.has("socket")) {
+    const std::string path = in.text("socket");
+    if (path.empty() || path.size() > config::socket_path_max)
+      return usage("--socket expects a path of 1 to " + std::to_string(config::socket_path_max) + " bytes and got " +
+                   shown(path));
+    return std::vector<client::client_endpoint>{{{}, path}};
+  }
+  const auto value = [](const char* variable) { return config::variable_value(variable == nullptr ? "" : variable); };
+  const std::string_view one = value(variables.one);
+  const std::string_view many = value(variables.many);
+  if (!one.empty() && !many.empty() && one != many)
+    return usage(std::string(endpoint_variable) + " and " + endpoints_variable +
+                 " have different values. Unset one of them");
+  if (!one.empty()) return parse_endpoints(one, endpoint_variable);
+  if (!many.empty()) return parse_endpoints(many, endpoints_variable);
+  if (socket_exists) return std::vector<client::client_endpoint>{{{}, default_socket}};
+  return parse_endpoints(default_endpoint, "the default");
+}
+
+std::string endpoint_list(const invocation& in, const endpoint_variables& variables) {
+  if (in.has("endpoint")) return in.text("endpoint");
+  if (in.has("socket")) return {};
+  if (variables.one != nullptr && *variables.one != '\0') return variables.one;
+  return variables.many == nullptr ? "" : variables.many;
+}
+
+result<std::shared_ptr<const tls::live_context>> find_tls(const invocation& in, const tls_variables& variables,
+                                                          std::string_view endpoints, const char* protocol) {
+  const bool https = endpoints.find("https://") != std::string_view::npos;
+  const bool http = endpoints.find("http://") != std::string_view::npos;
+  if (https && http)
+    return usage("some endpoints are https:// and others http://: one command uses TLS for all of them or for none");
+  tls::context_options o;
+  o.authorities = value_of(in, "cacert", variables.cacert);
+  o.certificate = value_of(in, "cert", variables.cert);
+  o.key = value_of(in, "key", variables.key);
+  const bool insecure = in.has("insecure-skip-verify") ||
+                        (variables.insecure_skip_verify != nullptr && is_yes(variables.insecure_skip_verify));
+  if (o.certificate.empty() != o.key.empty())
+    return usage("--cert and --key belong together: " + std::string(o.key.empty() ? "--key" : "--cert") +
+                 " (or its variable) is missing");
+  const bool wanted = https || insecure || !o.authorities.empty() || !o.certificate.empty();
+  if (http || !wanted) return std::shared_ptr<const tls::live_context>();
+  o.peer_certificate = insecure ? tls::demand::off : tls::demand::required;
+  o.protocols = {protocol};
+  auto read = tls::context::load(o);
+  if (!read) return usage("TLS: " + read.error().what());
+  return std::shared_ptr<const tls::live_context>(std::make_shared<tls::live_context>(std::move(*read)));
+}
+
+result<invocation> with_context(invocation in, remarks say) {
+  namespace fs = std::filesystem;
+  const fs::path home = variable_or_empty("HOME");
+  const fs::path xdg = variable_or_empty("XDG_CONFIG_HOME");
+  const fs::path file = (xdg.empty() ? "/" / home / ".config" : xdg) / "quorumd/client.yaml";
+  const bool has_target = in.has("endpoint") || in.has("socket");
+  const bool has_variable = !(variable_or_empty(endpoint_variable) + variable_or_empty(endpoints_variable)).empty();
+  std::string name = in.text("context", variable_or_empty("QUORUMD_CONTEXT"));
+  std::error_code unreadable;
+  if (name.empty() && (has_target || has_variable || !fs::exists(file, unreadable))) return in;
+
+  const auto text = config::read_text(file);
+  const auto all = text ? config::parse_contexts(*text, file, home) : text.error();
+  if (!all) return error(config::exit_code::configuration, all.error().list().front().text());
+  if (name.empty()) name = all->by_default;
+  if (name.empty()) return in;
+  if (!all->named.contains(name)) {
+    std::string known;
+    for (const auto& each : all->named) known += (known.empty() ? ". It has " : ", ") + each.first;
+    return usage(file.string() + " has no context " + shown(name) + known);
+  }
+  config::client_contexts::options options = all->named.at(name);
+  if (say == remarks::all && options.contains("password") &&
+      (fs::status(file, unreadable).permissions() & fs::perms::others_read) != fs::perms::none)
+    remark("every user can read the password in " + file.string() + ". Run chmod 600 on it");
+  if (in.has("user") || in.has("jwt") || in.has("jwt-file"))
+    std::erase_if(options, [](const auto& o) { return o.first == "user" || o.first == "password"; });
+  if (has_target) std::erase_if(options, [](const auto& o) { return o.first == "endpoint" || o.first == "socket"; });
+  for (const auto& [option, value] : options) in.add_default(option, value);
+  return in;
+}
+
+} // namespace quorumd::cli

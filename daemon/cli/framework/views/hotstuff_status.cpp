@@ -1,0 +1,77 @@
+#include "daemon/cli/framework/views/hotstuff_status.hpp"
+
+#include "config/values.hpp"
+#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/health/hotstuff_conditions.hpp"
+
+#include <absl/time/time.h>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+
+namespace quorumd::cli {
+namespace {
+
+constexpr std::size_t hash_digits_shown = 12;
+
+std::string usage_line(const client::hotstuff_report& h) {
+  std::string line;
+  for (const client::seat_row& s : h.seats)
+    line += (line.empty() ? "usage: " : ", ") + escaped_text(s.name) + " " + health::usage_of(s);
+  return h.unowned_bytes == 0 ? line
+                              : line + "; " + size_text(static_cast<double>(h.unowned_bytes)) + " count for no member";
+}
+
+} // namespace
+
+std::vector<std::string> hotstuff_lines(const client::hotstuff_report& h) {
+  std::vector<std::string> lines{
+      "epoch " + std::to_string(h.epoch) + ", view " + std::to_string(h.view) + ", " + counted(h.height, "block") +
+      ", timeout " + config::format_duration(std::chrono::milliseconds(h.timeout_ms)) + ", charter " +
+      std::to_string(h.serial) + " (" + escaped_text(h.charter.substr(0, hash_digits_shown)) + ")"};
+  std::string weights;
+  std::map<std::string, std::pair<std::vector<std::string>, std::uint64_t>> approvals;
+  for (const client::seat_row& s : h.seats) {
+    weights += (weights.empty() ? "weights: " : ", ") + escaped_text(s.name) + " " + std::to_string(s.weight);
+    if (s.approves.empty()) continue;
+    approvals[s.approves].first.push_back(escaped_text(s.name));
+    approvals[s.approves].second += s.weight;
+  }
+  const std::string quorum = std::to_string(h.total() * 2 / 3 + 1);
+  weights += "; a quorum is " + quorum + " of " + std::to_string(h.total());
+  if (h.next_row_ms != 0)
+    weights +=
+        "; next row at " + absl::FormatTime("%F %T UTC", absl::FromUnixMillis(static_cast<std::int64_t>(h.next_row_ms)),
+                                            absl::UTCTimeZone());
+  lines.push_back(std::move(weights));
+  if (h.counts_usage) lines.push_back(usage_line(h));
+  for (const auto& [hash, by] : approvals)
+    lines.push_back("charter " + std::to_string(h.serial + 1) + " (" + escaped_text(hash.substr(0, hash_digits_shown)) +
+                    ") is approved by " + listed(by.first) + ": weight " + std::to_string(by.second) +
+                    (3 * by.second > 2 * h.total() ? ". It takes effect once its members have reported their clocks"
+                                                   : ", and it needs " + quorum));
+  return lines;
+}
+
+void append_hotstuff(json_writer& w, const client::hotstuff_report& h) {
+  w.key("hotstuff").begin_object().number("epoch", h.epoch).number("view", h.view).number("blocks", h.height);
+  w.number("serial", h.serial).text("charter", h.charter).number("timeout_ms", h.timeout_ms);
+  w.number("next_row_ms", h.next_row_ms).number("total_weight", h.total());
+  w.number("tolerated_weight", h.tolerated()).number("faulty_weight", h.faulty()).text("waits", h.waits);
+  w.number("stalled_ms", h.stalled_ms);
+  w.number("level", std::uint64_t{h.level});
+  if (h.counts_usage) w.number("unowned_bytes", h.unowned_bytes);
+  w.key("members").begin_array();
+  for (const client::seat_row& s : h.seats) {
+    w.begin_object().text("name", s.name).number("weight", std::uint64_t{s.weight}).boolean("connected", s.connected);
+    if (h.counts_usage) w.number("used_bytes", s.used_bytes).number("quota_bytes", s.quota_bytes);
+    w.text("state", s.connected ? health::name_of(s.state) : "unreachable").boolean("faulty", s.is_faulty());
+    w.boolean("accused", s.accused).number("refused", s.refused).text("approves", s.approves).end_object();
+  }
+  w.end_array().end_object();
+}
+
+} // namespace quorumd::cli
