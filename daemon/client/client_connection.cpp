@@ -350,9 +350,10 @@ void client::dial_failed(const client_endpoint& at, const std::string& why) {
   const std::string failure = at.name() + ": " + why;
   // Every other member would refuse it too.
   const bool is_final = call_error::is_refused_log_in(log_in_error_) || turned_away_ != request_errc::none;
+  if (is_final) causes_.of_streams.clear(); // the text names only this endpoint too
   if (std::exchange(redirect_, std::nullopt) && !is_final) {
     last_failure_ = failure;
-    last_causes_ = causes_;
+    last_causes_ = std::exchange(causes_, {});
     return;
   }
   failures_ = is_final || failures_.empty() ? failure : failures_ + "; " + failure;

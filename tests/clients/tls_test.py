@@ -60,7 +60,7 @@ class PlainAndTls(Clients):
         self.assertEqual(self.quorumd("get", "a", env={"QUORUMD_CACERT": self.ca}), "1\n")
         self.assertEqual(self.quorumd("--insecure-skip-tls-verify", "get", "a"), "1\n")
         self.assertEqual(self.quorumd("get", "a", at=self.plain), "1\n")
-        self.assertIn("--cacert", self.quorumd("get", "a", at=f"https://{self.at}"))
+        self.assertIn("Name the file of that CA with --cacert FILE", self.quorumd("get", "a", at=f"https://{self.at}"))
         self.assertIn("expects TLS", self.quorumd("get", "a"))
         self.assertIn("it does not speak TLS", self.quorumd("--cacert", self.ca, "get", "a", at=self.plain))
 
@@ -135,7 +135,7 @@ class ClientCertificates(Clients):
         c = self.cluster
         ann = ("--cacert", self.ca, *c.ann())
         self.assertEqual(self.quorumd(*ann, "put", "a", "1"), "OK\n")
-        self.assertIn("it wants a certificate", self.quorumd("--cacert", self.ca, "get", "a"))
+        self.assertRegex(self.quorumd("--cacert", self.ca, "get", "a"), "it wants a certificate.*--cert FILE")
         self.logged("it has no certificate, and one is required")
 
         # A new certificate is taken, a broken one is not.

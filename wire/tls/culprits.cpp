@@ -67,7 +67,8 @@ void note_culprit(const context& own, X509_STORE_CTX* chain, X509* culprit) {
   if (culprit == nullptr) return;
   if (is_untrusted(result)) {
     noted_culprit =
-        certificate_error(noted_culprit.message() + " (" + bounded_name(X509_get_issuer_name(culprit)) + ")");
+        certificate_error(noted_culprit.message() + " (" + bounded_name(X509_get_issuer_name(culprit)) + ")",
+                          certificate_fault::untrusted_ca);
   } else if (X509_cmp(culprit, X509_STORE_CTX_get0_cert(chain)) != 0) {
     const bool was_sent = X509_STORE_CTX_get_error_depth(chain) < X509_STORE_CTX_get_num_untrusted(chain);
     noted_culprit =

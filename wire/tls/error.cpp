@@ -20,32 +20,35 @@ constexpr int reasons = 1'000'000;
 /// An error code is only a number, so its message waits here.
 class kept_messages {
  public:
+  struct kept {
+    int number;
+    std::string text;
+    certificate_fault fault;
+  };
+
   static kept_messages& of_process() {
     static auto* const one = new kept_messages; // workers may outlive main()
     return *one;
   }
-  int keep(const std::string& text) {
+  int keep(const std::string& text, certificate_fault fault) {
     const std::lock_guard lock(mutex_);
     const auto found = std::ranges::find(all_, text, &kept::text);
     const int number = found != all_.end() ? found->number : last_ = last_ % numbers + 1;
     if (found != all_.end()) all_.erase(found);
     if (all_.size() == kept_max) all_.pop_back();
-    all_.push_front({number, text});
+    all_.push_front({number, text, fault});
     return number;
   }
-  std::string text_of(int number) {
+  kept find(int number) {
     const std::lock_guard lock(mutex_);
     const auto found = std::ranges::find(all_, number, &kept::number);
-    return found != all_.end() ? found->text : "one end refused a certificate of the other";
+    if (found != all_.end()) return *found;
+    return {number, "one end refused a certificate of the other", certificate_fault::other};
   }
 
  private:
   static constexpr std::size_t kept_max = 1000;
   static constexpr int numbers = 1'000'000'000;
-  struct kept {
-    int number;
-    std::string text;
-  };
   std::mutex mutex_;
   std::deque<kept> all_; ///< the newest first
   int last_ = 0;
@@ -123,7 +126,7 @@ class tls_category final : public boost::system::error_category {
  public:
   [[nodiscard]] const char* name() const noexcept override { return "tls"; }
   [[nodiscard]] std::string message(int value) const override {
-    if (value < 0) return kept_messages::of_process().text_of(-value);
+    if (value < 0) return kept_messages::of_process().find(-value).text;
     if (value >= reasons) return reason_text(value - reasons);
     if (value >= verifications) return verification_text(value - verifications);
     switch (static_cast<errc>(value)) {
@@ -161,8 +164,8 @@ bool is_untrusted(int result) {
          result == X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE || result == X509_V_ERR_CERT_SIGNATURE_FAILURE;
 }
 
-boost::system::error_code certificate_error(const std::string& message) {
-  return {-kept_messages::of_process().keep(message), category()};
+boost::system::error_code certificate_error(const std::string& message, certificate_fault fault) {
+  return {-kept_messages::of_process().keep(message, fault), category()};
 }
 
 boost::system::error_code take_openssl_error() {
@@ -173,7 +176,7 @@ boost::system::error_code take_openssl_error() {
 
 certificate_fault certificate_fault_of(const boost::system::error_code& e) {
   if (e.category() != category()) return certificate_fault::none;
-  if (e.value() < 0) return certificate_fault::other;
+  if (e.value() < 0) return kept_messages::of_process().find(-e.value()).fault;
   if (e.value() >= verifications && e.value() < reasons)
     return is_untrusted(e.value() - verifications) ? certificate_fault::untrusted_ca : certificate_fault::other;
   switch (e.value() - reasons) {

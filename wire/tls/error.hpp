@@ -16,6 +16,14 @@ enum class errc : int {
   talks_too_much,  ///< its part of the handshake is larger than any client's
 };
 
+/// The kind of a refusal, which decides the advice that a user gets.
+enum class certificate_fault : std::uint8_t {
+  none,
+  untrusted_ca, ///< the other end's chain leads to no CA that this end trusts
+  own_missing,  ///< the other end wants a certificate, and this end has none
+  other,        ///< one end has refused a certificate of the other
+};
+
 /// Results of verifications beside OpenSSL's own, which are smaller.
 inline constexpr int verdict_several_common_names = 1001;
 inline constexpr int verdict_only_for_clients = 1002;
@@ -28,17 +36,12 @@ inline constexpr int verdict_only_for_clients = 1002;
 [[nodiscard]] bool is_untrusted(int result);
 /// An error with this message, which names a certificate. The process keeps only the last thousand different messages;
 /// an older error gets a general one. From any thread.
-[[nodiscard]] boost::system::error_code certificate_error(const std::string& message);
+[[nodiscard]] boost::system::error_code certificate_error(const std::string& message,
+                                                          certificate_fault fault = certificate_fault::other);
 /// The oldest error that OpenSSL has queued for this thread. Clears the queue.
 [[nodiscard]] boost::system::error_code take_openssl_error();
 /// Whether a trusted certificate has none of the allowed names.
 [[nodiscard]] bool is_unlisted(const boost::system::error_code& e);
-enum class certificate_fault : std::uint8_t {
-  none,
-  untrusted_ca, ///< the other end's chain leads to no CA that this end trusts
-  own_missing,  ///< the other end wants a certificate, and this end has none
-  other,        ///< one end has refused a certificate of the other
-};
 [[nodiscard]] certificate_fault certificate_fault_of(const boost::system::error_code& e);
 /// Whether what came was no record of TLS.
 [[nodiscard]] bool is_no_record(const boost::system::error_code& e);
