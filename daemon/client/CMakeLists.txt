@@ -1,6 +1,6 @@
 # The client of the native protocol.
 quorumd_library(client
-  SOURCES calls.cpp client.cpp client_connection.cpp client_session.cpp endpoint_list.cpp large_answer.cpp lease_keeper.cpp
+  SOURCES calls.cpp client.cpp client_connection.cpp client_session.cpp endpoint_list.cpp large_answer.cpp kept_leases.cpp
           lease_life.cpp lock_waiter.cpp key_versions.cpp queue_place.cpp range_pages.cpp restore_detector.cpp
   USES quorumd_coro quorumd_kv quorumd_protocol quorumd_types quorumd_wire)
 add_subdirectory(library)

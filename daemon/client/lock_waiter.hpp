@@ -13,7 +13,7 @@
 
 namespace quorumd::client {
 
-/// Waits for a lock or an election over the native protocol. A lease_keeper must renew the lease, whose revocation
+/// Waits for a lock or an election over the native protocol. A kept_leases must renew the lease, whose revocation
 /// leaves the queue. Belongs to the clients' loop.
 class lock_waiter {
  public:

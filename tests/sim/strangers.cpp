@@ -37,7 +37,7 @@ std::vector<etcd_question> make_etcd_questions() {
     const bool of_lease = m == method::lease_keep_alive || m == method::lease_time_to_live; // it has no keys
     all.push_back({.path = "/" + std::string(api::etcd::path_of(m)),
                    .message = message.SerializeAsString(),
-                   .goes_on = api::etcd::goes_on(m),
+                   .goes_on = api::etcd::is_client_streaming(m),
                    .for_users = of_lease || testing::needs_of(m) == testing::needs::a_user,
                    .about_cluster = m == method::member_list || m == method::status || m == method::alarm ||
                                     m == method::defragment});

@@ -3,7 +3,7 @@
 #include "daemon/client/context.hpp"
 #include "daemon/client/guard/command_guard.hpp"
 #include "daemon/client/guard/guarded_command.hpp"
-#include "daemon/client/lease_keeper.hpp"
+#include "daemon/client/kept_leases.hpp"
 #include "daemon/client/lock_waiter.hpp"
 #include "daemon/client/restore_detector.hpp"
 #include "daemon/kv/command.hpp"
@@ -102,7 +102,7 @@ class claim {
   std::shared_ptr<lease_life> life_;
   restore_detector detector_;
   std::optional<client> other_members_; ///< see watch_key()
-  lease_keeper keeper_;
+  kept_leases keeper_;
   std::optional<lock_waiter> waiter_;
 };
 

@@ -59,7 +59,7 @@ class engine {
     library::known_history history;
     library::line line;
     library::line watching; ///< a line moves to another member only when no request waits, so watches have their own
-    quorumd::client::lease_keeper keeper;
+    quorumd::client::kept_leases keeper;
     library::lease_calls leases;
     coro::task_group calls;
     std::set<call_state*> under_way;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/client/lease_keeper.hpp"
+#include "daemon/client/kept_leases.hpp"
 #include "daemon/client/library/line.hpp"
 
 #include <functional>
@@ -32,7 +32,7 @@ namespace quorumd::library {
 class lease_calls {
  public:
   /// `dropped` is called on any thread when the user has dropped a lease. It must make the keeper release that lease.
-  lease_calls(line& l, line& watching, client::lease_keeper& keeper, std::function<void(lease_id)> dropped)
+  lease_calls(line& l, line& watching, client::kept_leases& keeper, std::function<void(lease_id)> dropped)
       : line_(l)
       , watching_(watching)
       , keeper_(keeper)
@@ -48,7 +48,7 @@ class lease_calls {
 
   line& line_;
   line& watching_;
-  client::lease_keeper& keeper_;
+  client::kept_leases& keeper_;
   const std::function<void(lease_id)> dropped_;
 };
 

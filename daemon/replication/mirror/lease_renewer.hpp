@@ -16,7 +16,7 @@ namespace quorumd::mirror {
 [[nodiscard]] bool renew(remote& cluster, std::span<const std::int64_t> ids);
 
 /// Keeps leases alive while it exists. It has a thread and a connection of its own, because one step of a switch can
-/// take longer than a lease lasts. It has the schedule of client::lease_keeper, but speaks etcd's API, in batches.
+/// take longer than a lease lasts. It has the schedule of client::kept_leases, but speaks etcd's API, in batches.
 class lease_renewer {
  public:
   explicit lease_renewer(const side& s);

@@ -34,7 +34,8 @@ channel::channel(client_host& h, const target& t)
 
 std::uint64_t channel::start(etcd_method m, const message& request, bool is_unread) {
   const std::string path = "/" + std::string(api::etcd::path_of(m));
-  const etcd::method of{.path = path, .json = {}, .request = {}, .response = {}, .goes_on = api::etcd::goes_on(m)};
+  const etcd::method of{
+      .path = path, .json = {}, .request = {}, .response = {}, .goes_on = api::etcd::is_client_streaming(m)};
   return line_->begin({.of = &of, .message = request.SerializeAsString(), .is_unread = is_unread});
 }
 
@@ -59,7 +60,7 @@ coro::task<bool> channel::next(std::uint64_t call, message& response, coro::dura
 coro::task<bool> channel::call(etcd_method m, const message& request, message& response) {
   const std::uint64_t number = begin(m, request);
   const bool is_answered = co_await next(number, response, call_timeout(host_.nodes().the_plan()));
-  if (!is_answered || api::etcd::goes_on(m)) cancel(number);
+  if (!is_answered || api::etcd::is_client_streaming(m)) cancel(number);
   co_return is_answered;
 }
 

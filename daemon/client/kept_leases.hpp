@@ -13,10 +13,10 @@ namespace quorumd::client {
 
 /// Renews a client's leases, and revokes them when they are released. Belongs to the client's loop. Call stop() before
 /// destroying it.
-class lease_keeper {
+class kept_leases {
  public:
   /// `timeout` limits one renewal.
-  lease_keeper(coro::loop& l, client& c, coro::duration timeout)
+  kept_leases(coro::loop& l, client& c, coro::duration timeout)
       : loop_(l)
       , client_(c)
       , timeout_(timeout)

@@ -1,8 +1,8 @@
-#include "daemon/client/lease_keeper.hpp"
+#include "daemon/client/kept_leases.hpp"
 
 namespace quorumd::client {
 
-std::shared_ptr<lease_life> lease_keeper::keep(lease_id id, coro::duration asked, std::chrono::seconds ttl) {
+std::shared_ptr<lease_life> kept_leases::keep(lease_id id, coro::duration asked, std::chrono::seconds ttl) {
   auto life = std::make_shared<lease_life>(id);
   life->confirm(asked, ttl);
   leases_[id] = life;
@@ -10,7 +10,7 @@ std::shared_ptr<lease_life> lease_keeper::keep(lease_id id, coro::duration asked
   return life;
 }
 
-coro::task<void> lease_keeper::keep_renewing(std::shared_ptr<lease_life> life) {
+coro::task<void> kept_leases::keep_renewing(std::shared_ptr<lease_life> life) {
   for (;;) {
     const coro::duration pause = life->pause(); // short after a failure
     co_await loop_.timers().sleep_for(pause);
@@ -19,21 +19,21 @@ coro::task<void> lease_keeper::keep_renewing(std::shared_ptr<lease_life> life) {
   }
 }
 
-void lease_keeper::end(lease_id id) {
+void kept_leases::end(lease_id id) {
   if (leases_.contains(id)) leases_.at(id)->end();
 }
 
-void lease_keeper::forget(lease_id id) {
+void kept_leases::forget(lease_id id) {
   end(id);
   leases_.erase(id);
 }
 
-void lease_keeper::release(lease_id id, coro::duration attempt_limit) {
+void kept_leases::release(lease_id id, coro::duration attempt_limit) {
   end(id);
   if (leases_.erase(id) != 0) revoking_.spawn(revoke(id, attempt_limit));
 }
 
-coro::task<void> lease_keeper::revoke(lease_id id, coro::duration attempt_limit) {
+coro::task<void> kept_leases::revoke(lease_id id, coro::duration attempt_limit) {
   constexpr std::chrono::milliseconds pause{50}; // a failure may come at once
   for (;;) {
     client_body body = kv::command(kv::revoke_lease{id});
@@ -44,7 +44,7 @@ coro::task<void> lease_keeper::revoke(lease_id id, coro::duration attempt_limit)
   }
 }
 
-coro::task<void> lease_keeper::stop() {
+coro::task<void> kept_leases::stop() {
   renewing_.cancel();
   co_await renewing_.join();
   co_await loop_.yield(); // for the leases of calls that were just cancelled
