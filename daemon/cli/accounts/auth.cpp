@@ -1,7 +1,5 @@
 #include "daemon/cli/accounts/account_calls.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/kv/result.hpp"
 
 #include <string>

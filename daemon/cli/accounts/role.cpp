@@ -1,10 +1,6 @@
-#include "config/exit_codes.hpp"
 #include "daemon/cli/accounts/account_calls.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/confirmation.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/framework/views/permission_text.hpp"
 #include "daemon/kv/key_ranges.hpp"
 

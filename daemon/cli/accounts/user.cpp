@@ -1,10 +1,6 @@
 #include "daemon/cli/accounts/account_calls.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/password_input.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <string>
 #include <utility>

@@ -1,12 +1,7 @@
 #include "daemon/cli/cluster/alarm.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/args.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/health/alarms.hpp"
 #include "daemon/health/assessment.hpp"
 

@@ -1,14 +1,10 @@
-#include "config/exit_codes.hpp"
 
 #include "coro/utc.hpp"
 #include "daemon/cli/cluster/archive_restore.hpp"
 #include "daemon/cli/cluster/backup_download.hpp"
 #include "daemon/cli/framework/access/encryption.hpp"
 #include "daemon/cli/framework/access/streams.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/time_text.hpp"
 
 #include <algorithm>

@@ -1,13 +1,8 @@
 #include "daemon/cli/cluster/hash.hpp"
 
-#include "config/exit_codes.hpp"
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/cluster/status_command.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/protocol/verification.hpp"
 
 #include <algorithm>

@@ -1,10 +1,6 @@
 #include "daemon/cli/cluster/route_settings.hpp"
 #include "daemon/cli/framework/access/ca_folder.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/server/join_token.hpp"
 #include "wire/tls/invitation.hpp"
 

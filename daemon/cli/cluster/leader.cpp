@@ -1,11 +1,6 @@
-#include "config/exit_codes.hpp"
 #include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/args.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/views/group_status.hpp"
 
 #include <algorithm>

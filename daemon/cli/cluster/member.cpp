@@ -1,13 +1,9 @@
-#include "config/exit_codes.hpp"
 #include "daemon/cli/cluster/joiner.hpp"
 #include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
 #include "daemon/cli/cluster/voters_after.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/progress_bar.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,17 +1,12 @@
 #include "daemon/cli/cluster/status_command.hpp"
 
-#include "config/exit_codes.hpp"
 #include "config/phrases/plain_line.hpp"
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/cluster/condition_output.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/views/group_status.hpp"
 #include "daemon/cli/framework/views/hotstuff_status.hpp"
 #include "daemon/health/assessment.hpp"
+#include "daemon/health/catalog.hpp"
 #include "daemon/health/cluster_notes.hpp"
 
 #include <algorithm>
@@ -68,6 +63,26 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
 }
 
 /// Each condition stands once: in the row of its member, or else in that of the member that has assessed them.
+void append_condition(json_writer& w, const health::condition& c) {
+  w.begin_object().text("code", c.code).text("severity", name_of(c.how)).text_or_null("subject", c.about());
+  w.number_or_null("since_unix_ms", c.since_ms != 0, c.since_ms).text("title", c.title).text("text", c.text);
+  w.text("advice", c.advice).texts("commands", c.commands).text("help", health::help_for(c)).end_object();
+}
+
+/// Writes a note for each condition, with the parts that the table and the verdict lack. With `only_notes`, it leaves
+/// out the conditions that change the verdict.
+void remark_conditions(std::span<const health::condition> all, bool only_notes) {
+  using enum health::code;
+  for (health::condition c : all) {
+    if (c.how != health::severity::note) {
+      if (only_notes || is(c, member_unreachable) || is(c, member_refused) || is(c, corrupt)) continue;
+      if (c == all.front() && (c.how == health::severity::stops || c.advice.empty())) continue;
+      if (c == all.front()) c.advice.clear();
+    }
+    remark(health::line_of(c));
+  }
+}
+
 void append_conditions(json_writer& w, std::span<const health::condition> all, std::span<const client::status_row> rows,
                        const client::status_row& r) {
   const auto assessor = std::ranges::find_if(rows, [](const client::status_row& o) { return o.assessed.has_value(); });

@@ -1,9 +1,5 @@
-#include "config/exit_codes.hpp"
 #include "daemon/cli/console/console_service.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/client/guard/exec_list.hpp"
 
 #include <algorithm>

@@ -1,10 +1,5 @@
-#include "daemon/cli/framework/grammar/commands.hpp"
 
-#include "config/exit_codes.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/views/node_metrics.hpp"
 
 #include <algorithm>

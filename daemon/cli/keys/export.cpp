@@ -1,9 +1,5 @@
-#include "config/exit_codes.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/progress_bar.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/keys/pair_lines.hpp"
 #include "daemon/client/range_pages.hpp"
 

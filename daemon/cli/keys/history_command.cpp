@@ -1,9 +1,5 @@
-#include "config/exit_codes.hpp"
 
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/time_text.hpp"
 #include "daemon/client/key_versions.hpp"
 

@@ -1,13 +1,8 @@
-#include "config/exit_codes.hpp"
 #include "coro/event.hpp"
 #include "coro/task_group.hpp"
 #include "coro/worker.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/progress_bar.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/keys/pair_lines.hpp"
 
 #include <fcntl.h>

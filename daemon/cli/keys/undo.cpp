@@ -1,4 +1,3 @@
-#include "config/exit_codes.hpp"
 
 #include "config/values.hpp"
 #include "consensus/storage/posix_files.hpp"
@@ -7,10 +6,8 @@
 #include "daemon/cli/framework/access/encryption.hpp"
 #include "daemon/cli/framework/access/node_settings.hpp"
 #include "daemon/cli/framework/access/streams.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/progress_bar.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/framework/terminal/time_text.hpp"
 #include "daemon/client/key_versions.hpp"
 #include "daemon/client/undo/undo_goal.hpp"

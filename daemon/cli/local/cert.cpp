@@ -1,11 +1,6 @@
-#include "config/exit_codes.hpp"
 #include "config/phrases/plain_line.hpp"
 #include "daemon/cli/framework/access/ca_folder.hpp"
-#include "daemon/cli/framework/grammar/args.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "wire/tls/authority.hpp"
 #include "wire/tls/pem.hpp"
 

@@ -1,9 +1,6 @@
 #include "config/config.hpp"
-#include "config/exit_codes.hpp"
 #include "daemon/cli/framework/access/target.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 
 #include <sys/socket.h>
 #include <sys/un.h>

@@ -1,7 +1,5 @@
-#include "config/exit_codes.hpp"
 #include "daemon/cli/framework/access/node_settings.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/daemon.hpp"
 #include "daemon/server/join_token.hpp"

@@ -1,8 +1,5 @@
-#include "daemon/cli/framework/grammar/commands.hpp"
 
-#include "config/exit_codes.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/views/client_rows.hpp"
 
 #include <absl/strings/numbers.h>

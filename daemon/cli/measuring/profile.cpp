@@ -1,10 +1,6 @@
-#include "config/exit_codes.hpp"
-#include "daemon/cli/framework/access/command_context.hpp"
 #include "daemon/cli/framework/access/node_settings.hpp"
 #include "daemon/cli/framework/access/streams.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/measuring/latency_table.hpp"
 
 #include <cerrno>

@@ -1,6 +1,4 @@
-#include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/cli/framework/grammar/commands.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
+#include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
 #include "daemon/health/rows.hpp"
 #include "daemon/protocol/verification.hpp"
