@@ -25,8 +25,15 @@ namespace quorumd::client {
 /// The rows' order is the order of the texts and lists in the bytes. Commands, ranges and events have codecs of their
 /// own, because a table finds each field by its name, which takes too long for them.
 ///
-/// A request or reply also names its member of the schema's union, as `wire_name`. If that member is no struct, the
-/// table's rows are fields of the union's own struct.
+/// A request or reply also names its member of the schema's union, as `wire_name`. If that member is a `Void`, a
+/// text or a number, the table's rows name fields of `Request` or `Reply` itself.
+///
+/// Besides rows, a table can have:
+/// - `if (!f.has("flag", m.optional)) return;` for an optional struct whose fields stand beside a Bool in the schema;
+/// - `f.inlined(m.value, conversion)` for a member that becomes several fields;
+/// - `f.one_of(m.variant)` for a union.
+///
+/// A second rule in the row of a list applies to each item.
 
 template <class M, class T>
 concept is = std::same_as<std::remove_const_t<M>, T>;
@@ -50,10 +57,10 @@ concept admin_request = requires(const T& r) {
 /// The rule for a text or a list. Every list needs one, because the decoder takes memory for its items.
 struct size_rule {
   enum class excess : std::uint8_t {
-    refused, ///< the decoder refuses it
-    cut,     ///< the encoder cuts it, and the decoder refuses it
-    omitted, ///< the encoder sends nothing of it, and the decoder refuses it
-    clipped, ///< both cut it, so a later version may raise the limit
+    refused, ///< the encoder sends it whole, and the decoder refuses the message
+    cut,     ///< the encoder cuts it; the decoder refuses a longer one
+    omitted, ///< the encoder sends nothing of it; the decoder refuses a longer one
+    clipped, ///< encoder and decoder cut it, so a later version may raise the limit
   };
   std::size_t max = SIZE_MAX;
   excess how = excess::refused;
@@ -61,7 +68,7 @@ struct size_rule {
   std::size_t encoded_bytes_max = SIZE_MAX;
   std::size_t items_min = 0;
 
-  /// An empty list or `Data` takes no pointer. An empty `Text` never does.
+  /// Sends an empty list or `Data` as a null pointer. An empty `Text` is always null.
   [[nodiscard]] constexpr size_rule or_null() const { return {max, how, true, encoded_bytes_max, items_min}; }
   /// The encoder also cuts a list where its items exceed this size, but keeps `at_least` items.
   [[nodiscard]] constexpr size_rule within_bytes(std::size_t bytes, std::size_t at_least = 0) const {
@@ -69,7 +76,8 @@ struct size_rule {
   }
 };
 
-/// For requests, in which a cut name could be another one.
+/// For requests, where a cut name could name something else. Replies use cut_to(): with this rule, one item too many
+/// would make the client refuse the whole reply.
 [[nodiscard]] constexpr size_rule at_most(std::size_t max) {
   return {max};
 }
@@ -118,7 +126,10 @@ struct absent_as {
 template <class T>
 absent_as(T) -> absent_as<T>;
 
-/// For a flag such as `more`. The row of a list returns whether the encoder has cut it.
+/// Also sets a flag such as `more` if a list was cut, which the list's row returns:
+///
+///     const bool is_cut = f("rows", m.rows, cut_to(rows_max));
+///     f("more", m.more, or_if{is_cut});
 struct or_if {
   bool also = false;
   [[nodiscard]] bool to_wire(bool value) const { return value || also; }

@@ -10,6 +10,7 @@ constexpr std::uint64_t meeting_ticks = 200; // that a new leader waits for the 
 
 /// The feature that members need for the level, and its name.
 std::pair<std::uint64_t, const char*> feature_of(std::uint16_t level) {
+  static_assert(kv::level_max == kv::keyspace_level, "a new level needs a row here, and a feature of its own");
   if (level >= kv::keyspace_level) return {wire::feature_keyspaces, "keyspaces"};
   if (level >= kv::link_level) return {wire::feature_links, "links"};
   if (level >= kv::large_level) return {wire::feature_large_requests, "requests above 1.5 MiB or 128 operations"};
