@@ -30,7 +30,7 @@ namespace quorumd::api {
 namespace {
 
 constexpr auto pause_after_failure = std::chrono::milliseconds(100);
-constexpr auto pause_while_leaving = std::chrono::milliseconds(1);
+constexpr auto pause_while_closing = std::chrono::milliseconds(1);
 constexpr auto check_interval = std::chrono::milliseconds(100); // between two checks of each session
 
 /// A connection beyond limits.clients_max must send its question within this time, because others need its slot.
@@ -116,8 +116,8 @@ client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node:
 
 client_port::~client_port() = default;
 
-void client_port::serve(std::unique_ptr<coro::acceptor> a, judge who) {
-  accept_at(std::move(a), {.who = std::move(who)});
+void client_port::serve(std::unique_ptr<coro::acceptor> a, user_rights rights_of) {
+  accept_at(std::move(a), {.rights_of = std::move(rights_of)});
 }
 
 void client_port::serve_keyspace(std::unique_ptr<coro::acceptor> a, std::string keyspace) {
@@ -125,8 +125,8 @@ void client_port::serve_keyspace(std::unique_ptr<coro::acceptor> a, std::string 
   accept_at(std::move(a), {.keyspace = std::move(keyspace), .port = port});
 }
 
-void client_port::serve_watched(std::unique_ptr<coro::acceptor> a) {
-  accept_at(std::move(a), {.watched = true});
+void client_port::serve_metrics(std::unique_ptr<coro::acceptor> a) {
+  accept_at(std::move(a), {.is_for_metrics = true});
 }
 
 void client_port::accept_at(std::unique_ptr<coro::acceptor> a, listener at) {
@@ -140,17 +140,17 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, c
   for (;;) {
     // Refused connections stay open until their loop closes them. Without this pause, a client that connects again and
     // again could use up all file descriptors.
-    while (leaving_.is_full()) co_await home_.timers().sleep_for(pause_while_leaving);
+    while (closing_.is_full()) co_await home_.timers().sleep_for(pause_while_closing);
     loop_state& p = *loops_[next_loop_++ % loops_.size()];
     auto accepted = co_await a->accept(p.loop);
     if (accepted) {
-      const bool waits = !at->watched && coro::as_secured(**accepted) != nullptr;
+      const bool waits = !at->is_for_metrics && coro::as_secured(**accepted) != nullptr;
       // Further clients wait in the kernel's queue meanwhile, where they take no memory or time of this process.
-      while (waits && handshakes_.is_full()) co_await home_.timers().sleep_for(pause_while_leaving);
+      while (waits && handshakes_.is_full()) co_await home_.timers().sleep_for(pause_while_closing);
       reservation arrival = at->arrivals ? at->arrivals->reserve() : reservation();
-      while (at->arrivals && !arrival.try_grow()) co_await home_.timers().sleep_for(pause_while_leaving);
-      if (at->watched)
-        admit_watched(p, std::move(*accepted), *at);
+      while (at->arrivals && !arrival.try_grow()) co_await home_.timers().sleep_for(pause_while_closing);
+      if (at->is_for_metrics)
+        admit_to_metrics(p, std::move(*accepted), *at);
       else
         admit(p, std::move(*accepted), *at, std::move(arrival));
       continue;
@@ -162,12 +162,12 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, c
 
 void client_port::admit(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at, reservation arrival) {
   home_.assert_here();
-  const judge& who = at.who;
+  const user_rights& rights_of = at.rights_of;
   std::optional<std::pair<wire::request_errc, std::string>> refusal;
   session_options o = options_.session;
-  if (who) {
+  if (rights_of) {
     const auto c = s->peer_credentials();
-    if (c) o.admin = who(*c);
+    if (c) o.admin = rights_of(*c);
     if (o.admin) {
       o.own = std::make_shared<const node::credentials>(
           node::credentials{kv::caller::kind::member, "uid " + std::to_string(c->uid), {}, "admin socket"});
@@ -182,8 +182,8 @@ void client_port::admit(loop_state& p, std::unique_ptr<coro::stream> s, const li
   reservation slot;
   if (!refusal) {
     if (options_.memory != nullptr) options_.memory->measure(home_.now());
-    const std::size_t for_local = who || from_this_machine(s->remote()) ? options_.local_clients_more : 0;
-    const std::size_t slots = who ? options_.clients_max + admins_more : slots_from(squeeze::newcomers, options_);
+    const std::size_t for_local = rights_of || from_this_machine(s->remote()) ? options_.local_clients_more : 0;
+    const std::size_t slots = rights_of ? options_.clients_max + admins_more : slots_from(squeeze::newcomers, options_);
     o.only_health = connections_.used() >= slots + for_local;
     slot = (o.only_health ? health_connections_ : connections_).try_reserve();
     if (o.only_health)
@@ -194,7 +194,7 @@ void client_port::admit(loop_state& p, std::unique_ptr<coro::stream> s, const li
     }
   }
   if (refusal) {
-    slot = leaving_.reserve(1);
+    slot = closing_.reserve(1);
     arrival.release();
   }
   p.loop.post([this, &p, &at, stream = std::move(s), refusal = std::move(refusal), slot = std::move(slot),
@@ -231,16 +231,16 @@ coro::task<void> client_port::turn_away(std::unique_ptr<coro::stream> s, wire::r
 }
 
 /// Monitoring has slots of its own, so that it works while the client port is full.
-void client_port::admit_watched(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at) {
-  reservation slot = watched_connections_.try_reserve();
+void client_port::admit_to_metrics(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at) {
+  reservation slot = metrics_connections_.try_reserve();
   if (!slot) {
     observer_.too_many(s->remote());
 
-    p.loop.post([stream = std::move(s), leaving = leaving_.reserve(1)]() mutable { stream.reset(); });
+    p.loop.post([stream = std::move(s), leaving = closing_.reserve(1)]() mutable { stream.reset(); });
     return;
   }
   session_options o = options_.session;
-  o.only_watched = true;
+  o.only_metrics = true;
   o.profiles = true;
   p.loop.post([this, &p, &at, stream = std::move(s), slot = std::move(slot), o]() mutable {
     if (!p.closing) p.sessions.spawn(serve_counted(&p, std::move(stream), o, &at, std::move(slot), {}));
@@ -248,7 +248,7 @@ void client_port::admit_watched(loop_state& p, std::unique_ptr<coro::stream> s, 
 }
 
 /// Runs only while there are connections, so that an idle node sleeps. It may start before the first connection is in
-/// its slot.
+/// the list of its loop.
 coro::task<void> client_port::run_checks(loop_state* p) {
   do {
     co_await p->loop.timers().sleep_for(check_interval);
@@ -321,13 +321,13 @@ coro::task<std::unique_ptr<connection>> client_port::welcome(loop_state* p, std:
   const opening begun = co_await std::move(reading);
   const boost::system::error_code silent = begun.error;
   const bool invited = !silent && begun.protocol == spoken::invitation;
-  if (invited && !o.only_watched && at->keyspace.empty() && !begun.keyspace) co_await hand_out_invitation(p, s.get());
+  if (invited && !o.only_metrics && at->keyspace.empty() && !begun.keyspace) co_await hand_out_invitation(p, s.get());
   p->arriving.erase(among);
   if (here.dismissed || p->closing) co_return nullptr;
   if (silent && silent != boost::asio::error::eof && coro::as_secured(*s))
     observer_.bad_client(s->remote(), silent.message());
   if (silent) co_return nullptr;
-  if (o.only_watched && (begun.protocol != spoken::http_1 || begun.keyspace)) {
+  if (o.only_metrics && (begun.protocol != spoken::http_1 || begun.keyspace)) {
     observer_.bad_client(s->remote(), "only HTTP/1.1 is spoken at listen.metrics");
     co_return nullptr;
   }
@@ -337,7 +337,7 @@ coro::task<std::unique_ptr<connection>> client_port::welcome(loop_state* p, std:
     observer_.bad_client(s->remote(), "it has no certificate, and one is required");
     co_return nullptr;
   }
-  if (o.only_watched) co_return open_session(*p, std::move(s), std::move(o), begun, {});
+  if (o.only_metrics) co_return open_session(*p, std::move(s), std::move(o), begun, {});
   keyspace_door::arrival a = arrival_of(*s);
   a.listener = at->keyspace;
   a.port = at->port;

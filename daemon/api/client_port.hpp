@@ -66,30 +66,31 @@ class client_port {
     node::heap_pressure* memory = nullptr; ///< the process's memory; null: only `clients_max` limits connections
   };
   /// At most so many connections to listen.metrics.
-  static constexpr std::size_t watched_max = 64;
-  /// At most so many refused connections wait to be closed. Beyond that, the port accepts no connection.
-  static constexpr std::size_t leaving_max = 16;
-  /// Judges the user of a local socket. Nothing: the user is refused.
-  using judge = std::function<std::optional<kv::admin_level>(const coro::credentials&)>;
+  static constexpr std::size_t metrics_connections_max = 64;
+  /// At most so many refused connections stay open while their clients read the reason. The port accepts no further
+  /// connection meanwhile.
+  static constexpr std::size_t closing_max = 16;
+  /// Returns the rights of a local socket's user, or nothing to refuse that user.
+  using user_rights = std::function<std::optional<kv::admin_level>(const coro::credentials&)>;
 
   /// Connections are accepted on the loop `home`.
   client_port(coro::loop& home, std::vector<coro::loop*> loops, node::keyspace_host& n, options o, observer& watcher);
   ~client_port();
 
   // On the home loop.
-  /// Serves the acceptor's connections. It may be called for several acceptors.
-  void serve(std::unique_ptr<coro::acceptor> a, judge who = {});
+  /// Serves the acceptor's connections. It may be called for several acceptors. The admin socket passes `rights_of`.
+  void serve(std::unique_ptr<coro::acceptor> a, user_rights rights_of = {});
   /// As serve(), but all connections belong to this keyspace, unless the name is empty.
   void serve_keyspace(std::unique_ptr<coro::acceptor> a, std::string keyspace);
   /// As serve(), but for monitoring: only HTTP/1.1, and only health and metrics.
-  void serve_watched(std::unique_ptr<coro::acceptor> a);
+  void serve_metrics(std::unique_ptr<coro::acceptor> a);
   /// Accepts no more connections and reads no more requests.
   [[nodiscard]] coro::task<void> stop_reading();
   /// Waits until every answer is written, at most for that time, and then ends every session.
   [[nodiscard]] coro::task<void> stop(coro::duration at_most);
 
   [[nodiscard]] std::size_t connections() const {
-    return connections_.used() + health_connections_.used() + watched_connections_.used();
+    return connections_.used() + health_connections_.used() + metrics_connections_.used();
   }
   /// Bytes that requests and replies of all clients take.
   [[nodiscard]] std::size_t held_bytes() const { return budget_.request_bytes.used() + budget_.reply_bytes.used(); }
@@ -106,14 +107,14 @@ class client_port {
   [[nodiscard]] invitations& invited() { return invited_; }
   /// Adds the measurements of the sessions on the calling loop.
   void add_to(session_metrics& sum) const;
-  /// Requests of all clients that are under way.
+  /// Requests of all clients that are in flight.
   [[nodiscard]] std::size_t requests() const { return budget_.requests.used(); }
 
  private:
   /// The rules of one acceptor.
   struct listener {
-    judge who{};
-    bool watched = false;
+    user_rights rights_of{};
+    bool is_for_metrics = false;
     std::string keyspace{}; ///< empty: its clients select one
     std::uint16_t port = 0;
     /// The keyspace's share of the connections that have sent no request yet. Null without a keyspace.
@@ -144,7 +145,7 @@ class client_port {
   void accept_at(std::unique_ptr<coro::acceptor> a, listener at);
   coro::task<void> run_accepting(std::shared_ptr<coro::acceptor> a, const listener* at);
   void admit(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at, reservation arrival);
-  void admit_watched(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at);
+  void admit_to_metrics(loop_state& p, std::unique_ptr<coro::stream> s, const listener& at);
   coro::task<void> turn_away(std::unique_ptr<coro::stream> s, wire::request_errc why, std::string text,
                              reservation slot);
   coro::task<void> run_checks(loop_state* p);
@@ -172,9 +173,9 @@ class client_port {
   // Slots of connections. Only the home loop takes them, except those of handshakes.
   pool connections_; ///< its limit depends on the client and on the memory: see admit()
   pool health_connections_{options_.health_clients_more};
-  pool watched_connections_{watched_max};
+  pool metrics_connections_{metrics_connections_max};
   pool handshakes_{options_.handshakes_max};
-  pool leaving_{leaving_max};
+  pool closing_{closing_max};
   pool arrivals_; ///< the parent of all listener::arrivals
   keyspace_door door_;
   invitations invited_;

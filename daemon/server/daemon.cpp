@@ -391,7 +391,7 @@ class server final : private node::process_reports {
 
   coro::task<void> serve_admins() {
     clients_->serve(std::move(admin_acceptor_), [this](const coro::credentials& c) { return admins_.judge(c); });
-    for (auto& a : metrics_acceptors_) clients_->serve_watched(std::move(a));
+    for (auto& a : metrics_acceptors_) clients_->serve_metrics(std::move(a));
     tasks_ = std::make_unique<coro::task_group>(home());
     tasks_->spawn(profile::run_freeing_memory(&home()));
     tasks_->spawn(routes_file_.run_saving(&home(), &snapshot_worker_));

@@ -45,8 +45,8 @@ std::uint64_t open_files_possible() {
 
 file_shares share_files(const config::settings& s, std::uint64_t possible) {
   const api::client_port::options port;
-  const std::uint64_t kept = port.local_clients_more + port.health_clients_more + api::client_port::leaving_max +
-                             (s.listen.has_metrics() ? api::client_port::watched_max : 0);
+  const std::uint64_t kept = port.local_clients_more + port.health_clients_more + api::client_port::closing_max +
+                             (s.listen.has_metrics() ? api::client_port::metrics_connections_max : 0);
   file_shares f;
   f.possible = possible;
   f.strangers = static_cast<std::size_t>(std::clamp<std::uint64_t>(possible / 16, 8, 64));

@@ -59,7 +59,7 @@ struct shared_budget {
   pool request_bytes;          ///< in flight, or being received
   pool reply_bytes;            ///< made, and not yet taken by a socket
   pool reply_estimates;        ///< often far too high, so they hold back only further estimates
-  pool join_bytes;             ///< the most that large watch responses in the making can take
+  pool join_bytes;             ///< for large watch responses, while they are joined from their parts
   pool watch_bytes;            ///< watches, and other calls that last
   memory_queue large_requests; ///< they wait for `request_bytes`
 };

@@ -11,16 +11,16 @@ namespace quorumd::api {
 /// of its last request again before any other client sees that it is free. Any loop may use it.
 class memory_queue {
  public:
-  /// One connection's place. Belongs to that connection's loop.
-  class place {
+  /// One connection's position. Belongs to that connection's loop.
+  class position {
    public:
-    explicit place(memory_queue& queue)
+    explicit position(memory_queue& queue)
         : queue_(queue) {}
-    place(const place&) = delete;
-    place& operator=(const place&) = delete;
-    ~place() { leave(); }
+    position(const position&) = delete;
+    position& operator=(const position&) = delete;
+    ~position() { leave(); }
 
-    /// A request that waits already keeps its place.
+    /// A request that waits already keeps its position.
     void enter(std::size_t bytes) {
       const std::lock_guard lock(queue_.mutex_);
       if (!at_) at_ = queue_.wanted_.insert(queue_.wanted_.end(), bytes);

@@ -26,7 +26,7 @@ bool http_router::is_misdirected(const routed_request& r) const {
 
 http_router::verdict http_router::judge(const routed_request& r) const {
   if (!rules().is_called(r.host) || is_misdirected(r)) return {};
-  return {.may_call = !options_.only_watched && rules().may_call(r.origin, r.host) && paths_.has_call(r.path),
+  return {.may_call = !options_.only_metrics && rules().may_call(r.origin, r.host) && paths_.has_call(r.path),
           .shares_body = rules().reads(r.origin)};
 }
 
@@ -38,11 +38,11 @@ void http_router::serve(std::int32_t id, const routed_request& r) {
   const bool foreign_origin = !rules().may_call(r.origin, r.host);
   if (const auto refusal = paths_.refusal_of(r.path)) {
     if (foreign_origin) return say(403, "http.cors_origins does not allow pages of this origin to call this node\n");
-    if (!options_.only_watched) return client_.respond(id, {refusal->status, "application/json", refusal->json});
+    if (!options_.only_metrics) return client_.respond(id, {refusal->status, "application/json", refusal->json});
   }
   if (pprof_endpoint::has_path(r.path)) return pprof_.serve({.id = id, .asked = r, .foreign_origin = foreign_origin});
   if (!health_endpoint::has_path(r.path) && r.path != "/version" && r.path != "/metrics" && r.path != "/debug/vars")
-    return say(404, std::string("unknown path; this port serves ") + (options_.only_watched ? "" : "/v3, ") +
+    return say(404, std::string("unknown path; this port serves ") + (options_.only_metrics ? "" : "/v3, ") +
                         "/health, /livez, /readyz, /version, /metrics, /debug/vars and /debug/pprof\n");
   if (!r.is_read()) return say(405, "this path accepts only GET\n");
   if (r.path == "/version") return client_.respond(id, {200, "application/json", version_text(options_.etcd)});

@@ -17,7 +17,7 @@ void metrics_endpoint::serve(std::int32_t id, form f) {
     ticket->release();
     respond(id, f, m);
   };
-  if (reporter_->report(service_.loop(), service_.options().admin || service_.options().only_watched, done)) return;
+  if (reporter_->report(service_.loop(), service_.options().admin || service_.options().only_metrics, done)) return;
   client_.respond(id, {503, "text/plain", "too many requests for metrics are in flight; try again\n"});
 }
 

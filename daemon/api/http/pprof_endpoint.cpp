@@ -159,7 +159,7 @@ void pprof_endpoint::serve(const request& r) {
   if (o.admin && !kv::decide(*o.admin, kv::action::maintain))
     return respond_with_page(
         client_, r.id, {.status = 403, .body = "profiles need the level operate in admin.users or admin.groups\n"});
-  if (o.admin || (o.only_watched && is_localhost(service_.client()))) return serve_permitted(r);
+  if (o.admin || (o.only_metrics && is_localhost(service_.client()))) return serve_permitted(r);
   const node::auth_view& auth = service_.node().auth();
   if (auth.needs_users()) return respond_with_page(client_, r.id, pprof_needs_root());
   if (auth.known()) return serve_permitted(r);

@@ -83,7 +83,11 @@ struct admin_call {
   template <class Reply>
   void send(const node::admin_answer<Reply>& a) const {
     if (a.error == request_errc::none) return send(a.reply);
-    const std::string_view leader = a.error == request_errc::not_leader ? admin.leader_address() : std::string_view();
+    // Only the leader changes members and keyspaces. Any member that is ready serves the other requests.
+    constexpr bool needs_leader =
+        std::same_as<Reply, client::members_reply> || std::same_as<Reply, client::keyspaces_reply>;
+    const std::string_view leader =
+        needs_leader && a.error == request_errc::not_leader ? admin.leader_address() : std::string_view();
     send(client::client_error{.code = a.error, .text = a.text, .leader = leader, .detail = a.detail});
   }
 

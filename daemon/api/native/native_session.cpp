@@ -199,7 +199,7 @@ void native_session::greet(std::uint64_t id, const client::client_hello& h) {
   if (h.version_min > client::client_version_max || h.version_max < client::client_version_min)
     return refuse(id, wire::request_errc::invalid, "this node does not support the client's protocol versions");
   service& s = the_service();
-  s.yields(h.bulk);
+  s.set_bulk(h.bulk);
   s.profile().set_agent(h.software);
   if (!h.token.empty()) token_ = h.token.substr(0, 2 * jwt_keys::token_bytes_max); // still too long to be valid
   if (!token_.empty()) s.rights().meet(s.rights().caller_with(token_));

@@ -77,7 +77,7 @@ class native_session final : public connection, private reply_encoder, private p
   std::string token_;                                      ///< from the last hello that had one
   node::credentials_ref by_ = the_service().options().own; ///< the caller
   wire::frame_reader reader_;
-  memory_queue::place turn_{the_service().shared().large_requests};
+  memory_queue::position turn_{the_service().shared().large_requests};
   reservation large_frame_{the_service().shared().request_bytes}; ///< for the frame that is being read
   coro::time_point listens_since_; ///< since when the session waits for the rest of a large frame
   bool refused_ = false;           ///< the client asked for something that it may not have

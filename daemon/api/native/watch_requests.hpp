@@ -23,7 +23,7 @@ class watch_waits : public std::enable_shared_from_this<watch_waits> {
   ~watch_waits();
 
   void begin(node::keyspace& space, const node::reply_to& to, const node::credentials_ref& by, client::watch_request w);
-  /// Continues requests whose client has room again.
+  /// Continues requests that the client's budget held back.
   void resume(node::keyspace& space);
   /// Answers all waiting requests with what they have, also those whose rights are still being checked.
   void end_all();
@@ -44,7 +44,7 @@ class watch_requests {
       , waits_(std::make_shared<watch_waits>(s.outbox())) {}
 
   void take(std::uint64_t id, const node::credentials_ref& by, const client::watch_request& w);
-  /// The client has room for replies again.
+  /// The client's budget admits replies again.
   void resume();
   /// Answers all waiting requests. Otherwise they would keep the session until their time is up.
   void end_all();

@@ -7,11 +7,11 @@ namespace quorumd::api {
 
 void access_control::examine(const node::credentials_ref& by) {
   const node::action_request r{.by = by, .what = kv::action::log_in, .deadline = {}}; // it waits only for a late log-in
-  session_.node.call([this, r, place = admission_.pin()](node::keyspace& space) {
-    space.accounts().gate().judge(r, [this, &space, place, by = r.by](const node::verdict&) {
+  session_.node.call([this, r, pinned = admission_.pin()](node::keyspace& space) {
+    space.accounts().gate().judge(r, [this, &space, pinned, by = r.by](const node::verdict&) {
       node::access_guard& guard = space.accounts().guard();
       session_.guest.examined(guard.store().accounts().enabled() && !guard.is_guest(by->view()));
-      outbox_.release(space, place);
+      outbox_.release(space, pinned);
     });
   });
 }

@@ -15,7 +15,7 @@
 namespace quorumd::api {
 
 /// Carries out one caller's requests about this member and its cluster, for every protocol. The protocols only
-/// translate requests and answers. The caller's right was checked before (ask_admin()). Belongs to the group's loop.
+/// translate requests and answers. service::call() has checked the caller's right. Belongs to the group's loop.
 class cluster_admin {
  public:
   /// An alarm lasts as long as its cause.

@@ -39,9 +39,9 @@ class connection : protected connection_events {
 
   /// Serves the client until the connection has ended and every answer is written. Do not cancel it.
   [[nodiscard]] coro::task<void> serve();
-  /// Reads no more requests. Requests under way are answered.
+  /// Reads no more requests. Requests in flight are answered.
   virtual void stop_reading();
-  /// Reads and writes nothing more. serve() returns when the requests under way have ended.
+  /// Reads and writes nothing more. serve() returns when the requests in flight have ended.
   void break_off();
 
   /// Checks regularly that the client sends whole requests and reads its replies, and lets the reader continue if it

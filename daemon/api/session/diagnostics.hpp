@@ -17,7 +17,7 @@ class reporter {
   using receiver = std::function<void(const client::metrics_reply&)>;
 
   virtual ~reporter() = default;
-  /// Calls `done` once, later, on the loop `back`. False: too many collections are under way, and `done` is not called.
+  /// Calls `done` once, later, on the loop `back`. False: too many collections are in flight, and `done` is not called.
   /// The client port serves metrics without a user, so it must not name tenants.
   [[nodiscard]] virtual bool report(coro::loop& back, bool names_tenants, receiver done) = 0;
 };

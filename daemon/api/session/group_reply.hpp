@@ -29,7 +29,7 @@ class group_reply {
       for (client::member_row& row : all.rows) route->redirect(row);
     return all;
   }
-  /// Whether the client has room for a large reply.
+  /// Whether the client's budget admits a large reply.
   [[nodiscard]] bool has_room() const { return outbox_.has_room(to_); }
   /// `encode` appends the reply to a wire::byte_buffer, unless the client has left.
   template <class Encode>

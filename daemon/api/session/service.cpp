@@ -16,7 +16,7 @@
 namespace quorumd::api {
 namespace {
 
-/// The memory of a request besides its keys and values: its record, and its places in tables and queues.
+/// The memory of a request besides its keys and values: its record, and its entries in tables and queues.
 constexpr std::size_t request_overhead = 256;
 /// Small, because every idle connection keeps one.
 constexpr std::size_t chunk_bytes = std::size_t{8} * 1024;
@@ -247,11 +247,11 @@ bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool 
   const bool for_all = a.what == kv::action::see_health || a.what == kv::action::join_cluster;
   if (!rights_.is_within_level(id, a.what) || !admission_.admit(id, urgent, for_all)) return false;
   const node::reply_to to = answer(id, slot, held, a.by);
-  const auto patience =
+  const auto timeout =
       a.timeout.count() > 0 ? std::min(a.timeout, session_.options.timeout_max) : session_.options.timeout_default;
   node::action_request r{.by = std::move(a.by),
                          .what = a.what,
-                         .deadline = session_.loop.now() + patience,
+                         .deadline = session_.loop.now() + timeout,
                          .to = to,
                          .linearizable = a.linearizable};
   session_.node.call([out = &outbox_, r = std::move(r), ask = std::move(ask)](node::keyspace& space) {

@@ -49,8 +49,8 @@ class service {
   /// Sets when the bytes of the following requests arrived.
   void read_at(coro::time_point t) { session_.read_at = t; }
   [[nodiscard]] coro::time_point read_at() const { return session_.read_at; }
-  /// Bulk requests yield to those of other clients.
-  void yields(bool bulk) { bulk_ = bulk; }
+  /// The requests of a bulk client are served after those of other clients.
+  void set_bulk(bool bulk) { bulk_ = bulk; }
 
   // Each of these requests is answered once. A refusal may come before the call returns. `by` is the caller, whose
   // rights are checked later, together with the state.
@@ -64,7 +64,7 @@ class service {
              const client::range_read& r, bool urgent = false);
   /// An urgent read of no key, which shows whether linearizable reads work.
   void check_health(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by);
-  /// Reads whose answers have any size. The reply has the keys for which there is room, and says how much is left
+  /// Reads whose answers have any size. The reply has the keys that the budget admits, and says how much is left
   /// (kv::range_reply::rest).
   void list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
             const client::range_read& r, const kv::paging& how);
@@ -81,8 +81,6 @@ class service {
   void next_page(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by, const client::range_read& r);
   /// The list is complete, or its client has given up. The group releases its revision.
   void list_ended(std::uint64_t id);
-  /// Runs `ask` with the group, on the group's loop. `ask` must have reply_outbox::reply() called once.
-  /// The request takes `held` bytes until then. False: it was refused.
   using question = std::function<void(node::keyspace&, const node::reply_to&)>;
   /// The caller of a question and the right that it needs. Without that right, the answer is the reason.
   struct access {
@@ -91,6 +89,9 @@ class service {
     bool linearizable = false;           ///< see node::action_request
     std::chrono::milliseconds timeout{}; ///< for a member that must catch up first; 0: the default
   };
+  /// Checks the caller's right and runs `ask`, on the group's loop. `ask` must have reply_outbox::reply() called once.
+  /// The request takes `held` bytes until then. The answer carries `id` and `slot` back. An `urgent` request may use
+  /// the slots that admission control keeps for health checks. False: it was refused.
   bool call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask);
   /// Submits a command at once and ignores its answer.
   void write_for_nobody(const node::credentials_ref& by, const kv::command& c);

@@ -40,7 +40,7 @@ struct session_options {
   std::size_t inflight_max = 4'096; ///< requests of one connection
   /// HTTP/2 streams of one connection. Calls that last may use seven eighths of them, so that a put always finds one.
   std::uint32_t streams_max = 32'768;
-  /// Memory for one connection: half for requests under way, half for replies that the socket has not taken.
+  /// Memory for one connection: half for requests in flight, half for replies that the socket has not taken.
   std::size_t queue_bytes_max = std::size_t{16} * 1024 * 1024;
   std::size_t request_bytes_max = kv::request_bytes_max; ///< keys and values of one command
   std::size_t txn_operations_max = kv::operations_max;
@@ -51,7 +51,7 @@ struct session_options {
   std::chrono::milliseconds slow_request{500};          ///< 0: none is reported
   emulated_etcd etcd{};
   std::shared_ptr<const web_rules> web{}; ///< none: any host is accepted, and no other origin
-  bool only_watched = false;              ///< only health and metrics may be read, no keys
+  bool only_metrics = false;              ///< only health and metrics may be read, no keys
   bool profiles = false;                  ///< this client may take profiles over HTTP
   bool only_health =
       false; ///< this client is beyond limits.clients_max: it may ask for health and status, and is closed soon
@@ -120,7 +120,7 @@ struct session_context : session_resources {
   const session_options options;
   const std::string client; ///< its address, for people
   mutable connection_budget budget{shared, options.inflight_max, options.queue_bytes_max};
-  guest_status guest{node.auth(), options.admin.has_value() || options.only_watched};
+  guest_status guest{node.auth(), options.admin.has_value() || options.only_metrics};
 
   // The connection's loop.
   coro::time_point read_at; ///< when the socket was read last

@@ -42,7 +42,7 @@ wire::admission answer_newcomer(cluster_view& cluster, const std::string& name,
   if (a.error != wire::request_errc::none)
     return {.id = started_before(all, name, addresses),
             .term = {},
-            .refusal = a.text,
+            .refusal = a.text_with_advice(),
             .from_leader = a.error != wire::request_errc::not_leader};
   const introduction told = introduction_from(a.reply);
   return {.id = told.members.find_newcomer(r.name, r.address),
@@ -173,11 +173,11 @@ void peer_streams::on_newcomer(std::string name, std::vector<std::string> addres
   first_->call([name = std::move(name), addresses = std::move(addresses), may_add_itself, answer](keyspace& k) {
     const wire::admission now = answer_newcomer(k.cluster(), name, addresses);
     if (!may_add_itself || !now.from_leader || now.refusal.empty()) return answer(now);
-    add_newcomer(k, {.name = name, .address = addresses.front()},
-                 [&k, name, addresses, answer](const member_answer& a) {
-                   answer(a.error == request_errc::none ? answer_newcomer(k.cluster(), name, addresses)
-                                                        : wire::admission{.refusal = a.text, .from_leader = true});
-                 });
+    add_newcomer(
+        k, {.name = name, .address = addresses.front()}, [&k, name, addresses, answer](const member_answer& a) {
+          answer(a.error == request_errc::none ? answer_newcomer(k.cluster(), name, addresses)
+                                               : wire::admission{.refusal = a.text_with_advice(), .from_leader = true});
+        });
   });
 }
 

@@ -19,7 +19,7 @@ grpc_status compressed_message() {
 
 void call_intake::data(call& c, std::span<const std::byte> bytes) {
   service_.rights().meet(c.head.by);
-  const bool is_stream = goes_on(c.head.what);
+  const bool is_stream = is_client_streaming(c.head.what);
   // The call may have been answered before its request was complete.
   if (c.ended() || (c.stage != call_stage::opened && !is_stream)) return;
   if (const auto refused = calls_.append(c, bytes)) return output_.finish(c.id, *refused);
@@ -31,7 +31,7 @@ void call_intake::data(call& c, std::span<const std::byte> bytes) {
 
 void call_intake::whole(call& c) {
   c.whole = true;
-  if (goes_on(c.head.what)) return take_stream(c);
+  if (is_client_streaming(c.head.what)) return take_stream(c);
   if (c.stage != call_stage::opened) return;
   if (has_waiting() || !may_take()) return wait(c);
   take_unary(c);
@@ -65,7 +65,7 @@ void call_intake::take_waiting() {
     waiting_.pop_front();
     if (c == nullptr) continue;
     c->queued = false;
-    if (goes_on(c->head.what))
+    if (is_client_streaming(c->head.what))
       take_stream(*c, true);
     else
       take_unary(*c);

@@ -37,9 +37,9 @@ void call_steps::read(const kv::range_request& r) {
   service_.submit();
 }
 
-void call_steps::check_health(std::chrono::milliseconds patience) {
+void call_steps::check_health(std::chrono::milliseconds timeout) {
   begin_step();
-  service_.check_health(number(), slot_of(method::step), service_.limits(patience), caller_);
+  service_.check_health(number(), slot_of(method::step), service_.limits(timeout), caller_);
   service_.submit();
 }
 

@@ -34,8 +34,8 @@ class call_steps {
   // Each of these begins a step.
   void write(const kv::command& c, method answered_as = method::step);
   void read(const kv::range_request& r);
-  /// See service::limits() for `patience`.
-  void check_health(std::chrono::milliseconds patience = {});
+  /// See service::limits() for `timeout`.
+  void check_health(std::chrono::milliseconds timeout = {});
   /// Begins a step whose request the caller passes on itself, with the call's id.
   void expect_answer() { answer_.reset(); }
 

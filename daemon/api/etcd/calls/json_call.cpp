@@ -71,7 +71,7 @@ std::optional<etcd_paths::refusal> known_paths::refusal_of(std::string_view path
 
 std::string_view known_paths::grpc_type_of(std::string_view grpc_path) const {
   const method m = find_method(grpc_path);
-  return goes_on(m) ? "bidi_stream" : answers_go_on(m) ? "server_stream" : "unary";
+  return is_client_streaming(m) ? "bidi_stream" : is_server_streaming(m) ? "server_stream" : "unary";
 }
 
 } // namespace quorumd::api::etcd

@@ -63,7 +63,7 @@ class json_call final : public message_sink {
   [[nodiscard]] static std::size_t text_bytes_max(const session_options& o);
 
   [[nodiscard]] std::int32_t id() const { return options_.id; }
-  [[nodiscard]] bool streams() const { return answers_go_on(options_.what); }
+  [[nodiscard]] bool streams() const { return is_server_streaming(options_.what); }
   [[nodiscard]] const std::string& cors_origin() const { return options_.cors_origin; }
   /// Whether an object of the request has begun, and is incomplete.
   [[nodiscard]] bool is_within_object() const { return bool(unparsed_); }

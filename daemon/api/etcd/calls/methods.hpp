@@ -89,18 +89,18 @@ inline constexpr std::size_t methods_known = static_cast<std::size_t>(method::sn
 }
 
 /// Whether the request has many messages.
-[[nodiscard]] constexpr bool goes_on(method m) {
+[[nodiscard]] constexpr bool is_client_streaming(method m) {
   return m == method::watch || m == method::lease_keep_alive;
 }
 
 /// Whether the call has many answers.
-[[nodiscard]] constexpr bool answers_go_on(method m) {
-  return goes_on(m) || m == method::observe || m == method::health_watch || m == method::snapshot ||
+[[nodiscard]] constexpr bool is_server_streaming(method m) {
+  return is_client_streaming(m) || m == method::observe || m == method::health_watch || m == method::snapshot ||
          m == method::range_stream;
 }
 /// Whether the call may wait long for something to happen.
 [[nodiscard]] constexpr bool may_last(method m) {
-  return (answers_go_on(m) && m != method::range_stream) || m == method::lock || m == method::campaign;
+  return (is_server_streaming(m) && m != method::range_stream) || m == method::lock || m == method::campaign;
 }
 /// Whether the call takes several steps (multi_step_call.hpp).
 [[nodiscard]] constexpr bool is_multi_step(method m) {

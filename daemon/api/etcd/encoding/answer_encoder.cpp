@@ -19,7 +19,7 @@ void answer_encoder::encode(wire::byte_buffer& out, const node::reply_to& to, co
   if (what == method::result) return stage_result(out, to.id, h, *r);
   const auto* lease = std::get_if<kv::lease_answer>(&r->body);
   if (lease != nullptr && lease->more) return stage_too_large(out, to.id, lease_too_large());
-  const staged_kind kind = goes_on(what) ? staged_kind::part : staged_kind::answer;
+  const staged_kind kind = is_client_streaming(what) ? staged_kind::part : staged_kind::answer;
   const std::size_t record = out.size();
   std::uint64_t bytes = 0;
   stage_message(out, kind, to.id, [&](wire::byte_buffer& b) { return bytes = responses_.append(b, h, *r, what); });

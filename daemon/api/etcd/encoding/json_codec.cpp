@@ -80,7 +80,7 @@ std::string json_error(const grpc_status& s) {
 }
 
 bool json_codec::take(std::span<const std::byte> bytes, std::string& messages) {
-  if (taken_ && !goes_on(what_)) return true;
+  if (taken_ && !is_client_streaming(what_)) return true;
   text_.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
   return take_objects(messages);
 }
@@ -110,9 +110,9 @@ bool json_codec::take_objects(std::string& messages) {
     begin = scanned_;
     taken_ = true;
     if (!take_object(object, messages)) return false;
-    if (!goes_on(what_)) break;
+    if (!is_client_streaming(what_)) break;
   }
-  text_.erase(0, taken_ && !goes_on(what_) ? text_.size() : begin);
+  text_.erase(0, taken_ && !is_client_streaming(what_) ? text_.size() : begin);
   scanned_ = text_.size();
   return true;
 }
@@ -144,7 +144,7 @@ bool json_codec::finish(std::string& messages) {
     wrong_ = "unexpected EOF";
     return false;
   }
-  if (taken_ || goes_on(what_)) return true;
+  if (taken_ || is_client_streaming(what_)) return true;
   taken_ = true;
   return take_object("{}", messages);
 }
@@ -163,7 +163,7 @@ std::string json_codec::answer(std::span<const std::byte> message) const {
       pbu::BinaryToJsonString(&resolver(), type_url(response_of(what_)),
                               std::string(reinterpret_cast<const char*>(content.data()), content.size()), &text, how);
   if (!made.ok()) return json_error({grpc_code::internal, made.message().as_string()});
-  return answers_go_on(what_) ? R"({"result":)" + text + "}\n" : text;
+  return is_server_streaming(what_) ? R"({"result":)" + text + "}\n" : text;
 }
 
 std::string json_codec::last_line(const grpc_status& s) {

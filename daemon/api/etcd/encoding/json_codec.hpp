@@ -35,7 +35,7 @@ class json_codec {
   [[nodiscard]] std::size_t bytes() const { return text_.size(); }
 
   /// Whether the call has its only message and ignores the rest.
-  [[nodiscard]] bool has_all() const { return taken_ && !goes_on(what_); }
+  [[nodiscard]] bool has_all() const { return taken_ && !is_client_streaming(what_); }
   /// Takes a piece of the answer's only message, and appends its JSON. The first piece has the prefix. False: the bytes
   /// are invalid.
   [[nodiscard]] bool add(std::span<const std::byte> piece, std::string& text);

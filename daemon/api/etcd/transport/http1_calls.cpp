@@ -38,7 +38,7 @@ void http1_calls::begin(bool upgrades) {
   for (const auto& token : {http_.field("Grpc-Metadata-Token"), authorization})
     if (token) head.show_token(service_, *token, true);
   head.needs_leader = http_.field("Grpc-Metadata-Hasleader") == "true";
-  if (!answers_go_on(call_->what) && !upgrades) return;
+  if (!is_server_streaming(call_->what) && !upgrades) return;
   exchange_.pending = true;
   http_.lift_body_limit();                                       // the request has any number of objects
   if (upgrades || http_.is_http_1_0()) http_.close_afterwards(); // the answer ends with the connection
@@ -89,7 +89,7 @@ void http1_calls::reject(std::string_view why) {
 }
 
 bool http1_calls::awaits_text() {
-  return call_ && ((!goes_on(call_->what) && !websocket_) || calls_.is_within_object(call_->id));
+  return call_ && ((!is_client_streaming(call_->what) && !websocket_) || calls_.is_within_object(call_->id));
 }
 
 void http1_calls::flush() {

@@ -48,7 +48,7 @@ class http1_calls final : private carrier, private json_framing {
   [[nodiscard]] bool awaits_text();
   /// Whether a call is open that may take long.
   [[nodiscard]] bool lasts() const {
-    return call_ && (websocket_ || answers_go_on(call_->what) || is_multi_step(call_->what));
+    return call_ && (websocket_ || is_server_streaming(call_->what) || is_multi_step(call_->what));
   }
   /// Whether such a call may get more messages.
   [[nodiscard]] bool takes_more() const { return lasts() && !call_->request_complete; }

@@ -8,7 +8,7 @@ namespace quorumd::api::etcd {
 namespace {
 
 constexpr std::size_t http1_read_bytes = std::size_t{16} * 1024;
-/// The id of every plain request, because one at a time is under way.
+/// The id of every plain request, because one at a time is in flight.
 constexpr std::int32_t only_plain_id = 0;
 
 routed_request routed(const http1::server& http) {
@@ -47,8 +47,8 @@ coro::task<bool> http1_connection::read_once() {
     co_return good;
   }
   if (!wants_input()) co_return false;
-  std::byte* const room = http_.input().prepare(http1_read_bytes);
-  auto reading = read_into({room, http1_read_bytes});
+  std::byte* const buffer = http_.input().prepare(http1_read_bytes);
+  auto reading = read_into({buffer, http1_read_bytes});
   const auto n = co_await std::move(reading);
   if (!n) co_return false;
   if (*n == 0) co_return true;

@@ -45,12 +45,12 @@ http2_connection::http2_connection(const session_resources& p, std::unique_ptr<c
 }
 
 coro::task<bool> http2_connection::read_once() {
-  std::byte* const room = shared_read_buffer();
-  auto reading = read_into({room, http2_read_bytes});
+  std::byte* const buffer = shared_read_buffer();
+  auto reading = read_into({buffer, http2_read_bytes});
   const auto n = co_await std::move(reading);
   if (!n) co_return false;
   if (*n == 0) co_return true;
-  const bool good = feed({room, *n});
+  const bool good = feed({buffer, *n});
   auto turn = end_turn();
   co_await std::move(turn);
   co_return good;
@@ -64,7 +64,11 @@ bool http2_connection::feed(std::span<const std::byte> bytes) {
   if (http2_.spoken_to()) heard();
   flush();
   if (http2 && !http2_.ended()) return true;
-  if (http2_.failed()) watcher().bad_client(remote(), "it broke the HTTP/2 protocol");
+  if (http2_.failed()) { // only the GOAWAY is still sent, so no answer may wait for its turn
+    watcher().bad_client(remote(), "it broke the HTTP/2 protocol");
+    the_service().outbox().client_gone();
+    calls_.drop();
+  }
   stopping_ = true;
   return false;
 }

@@ -57,7 +57,7 @@ class http2_connection final : public connection,
   void stream_closed(std::int32_t id) override;
 
   // carrier
-  [[nodiscard]] bool is_open(std::int32_t id) const override { return http2_.is_open(id); }
+  [[nodiscard]] bool is_open(std::int32_t id) const override { return !http2_.failed() && http2_.is_open(id); }
   [[nodiscard]] std::size_t window_of(std::int32_t id) const override { return http2_.window_of(id); }
   void run(coro::task<void> t) override { connection::run(std::move(t)); }
   void flush() override;

@@ -19,6 +19,9 @@ struct admin_answer {
   std::string text{}; ///< why, and what to do
   Reply reply{};
   client::error_detail detail = client::error_detail::none;
+
+  /// For a log, or a message that has no field for the detail.
+  [[nodiscard]] std::string text_with_advice() const { return text + std::string(client::advice_for(detail)); }
 };
 
 using member_answer = admin_answer<client::members_reply>;

@@ -106,7 +106,7 @@ void member_requests::ask_member(const client::member_question& q, coro::time_po
 /// Returns a receiver that also reports the outcome to the audit log.
 member_receiver member_requests::with_audit(const credentials_ref& by, audit_record r, member_receiver done) {
   return [this, by, r = std::move(r), done = std::move(done)](const member_answer& a) mutable {
-    if (a.error != request_errc::none) r.error = a.text.empty() ? std::string(describe(a.error)) : a.text;
+    if (a.error != request_errc::none) r.error = a.text.empty() ? std::string(describe(a.error)) : a.text_with_advice();
     if (a.error != request_errc::not_leader) operators_.accounts().guard().audit(by, r);
     done(a);
   };

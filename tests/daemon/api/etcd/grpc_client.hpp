@@ -54,6 +54,8 @@ class grpc_client {
   void say(std::int32_t stream, const google::protobuf::MessageLite& m);
   void say_bytes(std::int32_t stream, std::string_view bytes);
   void half_close(std::int32_t stream);
+  /// The next turn() sends these bytes as they are.
+  void add_raw(std::string_view bytes) { pending_ += bytes; }
   /// Opens the stream's window by so many bytes.
   void open_window(std::int32_t stream, std::int32_t bytes);
   /// The next message of the call. It is empty if the time passes or the call ends.

@@ -400,6 +400,22 @@ TEST_CASE("lists: a client that does not read holds little, and gets all of its 
   CHECK(comes_true([&] { return s.rig.held_bytes() < std::size_t{1} << 20; }));
 }
 
+TEST_CASE("lists: a client that breaks the protocol leaves nothing behind, wherever its answer was") {
+  served_rig s({.loops = 1, .clients = {}});
+  fill(s.client, 20, 300'000);
+  const std::size_t others = s.rig.connections();
+  for (const int turns : {1, 2, 10}) {
+    CAPTURE(turns);
+    grpc_client c(at(s.rig), 0);
+    c.begin(range_path, grpc_client::framed(list_of("k")));
+    for (int i = 0; i < turns; ++i) REQUIRE(c.turn(turns == 1 ? 0ms : 20ms));
+    c.add_raw(std::string(9, '\0')); // a DATA frame for stream 0
+    CHECK(comes_true([&] { return !c.turn(20ms); }));
+    CHECK(c.told_to_go());
+    CHECK(comes_true([&] { return s.rig.connections() == others && s.rig.held_bytes() == 0; }));
+  }
+}
+
 // The clients read nothing and hold nearly all memory. Those that are closed get the reason.
 TEST_CASE("lists: a client that reads nothing gets an error when memory is short") {
   served_rig s({.loops = 1, .clients = {.queues_bytes_max = std::size_t{6} << 20}});
