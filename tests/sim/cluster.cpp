@@ -501,11 +501,9 @@ complaint cluster::why_too_old(node_id id, std::uint64_t revision) const {
          std::to_string(recovered.value()) + " was committed by its log when it started";
 }
 
-std::string cluster::why_nodes_hold() const {
-  for (const auto& m : machines_)
-    if (m->runs() && !plan_.lies(m->id))
-      if (std::string why = m->proc->why_node_holds(); !why.empty()) return why;
-  return {};
+std::string cluster::why_node_holds(node_id id) const {
+  const machine& m = machine_of(id);
+  return m.runs() && !plan_.lies(id) ? m.proc->why_node_holds() : std::string();
 }
 
 std::string cluster::why_ports_hold() const {

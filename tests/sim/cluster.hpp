@@ -140,8 +140,8 @@ class cluster {
   [[nodiscard]] std::uint32_t situation() const { return protocol_->situation(); }
   /// The reason why the nodes are not all up with equal, fully applied logs. Empty if they are.
   [[nodiscard]] std::string why_not_settled() const { return protocol_->why_not_settled(); }
-  /// Names a node that uses more memory than it may without requests.
-  [[nodiscard]] std::string why_nodes_hold() const;
+  /// Names memory that the node may not use without requests. Empty if there is none.
+  [[nodiscard]] std::string why_node_holds(node_id id) const;
   /// Names resources that client ports still hold although no client waits. Empty if there are none.
   [[nodiscard]] std::string why_ports_hold() const;
   /// Call it at the end of a run.

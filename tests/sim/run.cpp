@@ -350,8 +350,10 @@ class run final : private cluster::listener {
     if (!poll([&] { return cluster_.why_not_settled().empty(); },
               20s + plan_.view_changes_most() + 2 * snapshot_transfer_time()))
       cluster_.complain("the nodes do not agree after everything was healed: " + cluster_.why_not_settled());
-    if (good() && !until([&] { return cluster_.why_nodes_hold().empty(); }, 5s + 20 * plan_.log_worker.most))
-      cluster_.complain("memory is not given back: " + cluster_.why_nodes_hold());
+    // One node at a time: each probes with reads of its own, and on a slow network those of several always overlap.
+    for (const node_id id : cluster_.ids())
+      if (good() && !until([&] { return cluster_.why_node_holds(id).empty(); }, 5s + 20 * plan_.log_worker.most))
+        cluster_.complain("memory is not given back: " + cluster_.why_node_holds(id));
     if (good() && !until([&] { return watchers_.why_behind().empty(); }, 10s))
       cluster_.complain(watchers_.why_behind());
     if (!good()) return;
