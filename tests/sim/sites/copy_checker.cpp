@@ -86,6 +86,14 @@ std::string copy_checker::check_age(revision marked, coro::duration age, coro::t
          std::to_string(missing->first.value()) + " from " + ms(now - missing->second.since) + " ago";
 }
 
+bool copy_checker::has_lost_its_proof(const kv::store& home) const {
+  constexpr kv::timeline_id unnamed(UINT64_MAX);
+  if (!mark_ || mark_->changed.timeline != unnamed || home.timelines().all().empty()) return false;
+  const history& present = histories_.back();
+  const state& at_election = std::prev(present.lower_bound(home.timelines().all().back().first))->second;
+  return held_ != at_election.held && held_ != present.rbegin()->second.held;
+}
+
 bool copy_checker::has_converged() const {
   const auto& [latest, its] = *histories_.back().rbegin();
   return mark_ && mark_->whole && !mark_->diverged && mark_->revision >= latest && held_ == its.held;

@@ -48,6 +48,9 @@ class copy_checker {
   [[nodiscard]] bool needs_operator() const {
     return may_stop() && mark_ && !(mark_->whole && held_ == histories_.back().rbegin()->second.held);
   }
+  /// Whether the copy only had the keys of a home that returned, and the home has changed them before its present
+  /// leader began. A link cannot prove that it may follow that home (docs/reference/replication.md#timelines).
+  [[nodiscard]] bool has_lost_its_proof(const kv::store& home) const;
 
  private:
   /// A hash for each key with its value, sorted. Clients never write a value twice.

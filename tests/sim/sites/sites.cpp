@@ -167,11 +167,15 @@ void sites::heal() {
 void sites::settle() {
   limit_copies(0); // each time, because an old disk brings its limits back
   for (const copied_prefix& c : copies_) {
-    if (!c.checker.may_stop()) continue;
+    const auto lacks_proof = [&c] {
+      const node_id leader = c.home.nodes.leader();
+      return leader && c.checker.has_lost_its_proof(c.home.nodes.the_node(leader).the_keyspace().store());
+    };
+    if (!c.checker.may_stop() && !lacks_proof()) continue;
     host_.wait(8 * check_every_); // the link gets its chance to follow the wrong source
     // The checker sees the mark on an old disk only with the next revision, which may wait for the end of a cut.
     (void)host_.until([&] { return c.checker.mark().has_value(); }, 10s + 20 * check_every_);
-    if (!c.checker.needs_operator()) continue;
+    if (!c.checker.needs_operator() && !lacks_proof()) continue;
     const bool at_home = random_.coin();
     // After a clock was set back, a link trusts only an acceptance that it sees arrive. So the cuts must end first.
     if (at_home && (c.home.has_calendar_fallen() || c.target.has_calendar_fallen()))
