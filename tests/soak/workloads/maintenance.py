@@ -106,9 +106,10 @@ def back_up(client: Client) -> None:
             client.situation.report("a snapshot does not have its checksum")
 
     def attempt_if_it_fits(at: int) -> None:
-        """A snapshot repeats a key for each version, so long keys can make it much larger than the store."""
+        """A snapshot repeats a key for each version, so long keys can make it much larger than the store. A
+        tenant's native backup has etcd's format too."""
         try:
-            attempt(at)
+            (attempt_natively if natively else attempt)(at)
         except Refused as refusal:
             needed = re.search(r"etcd's format needs (\d+) free bytes", str(refusal))
             if not needed or int(needed[1]) <= 3 * stored:
@@ -125,7 +126,7 @@ def back_up(client: Client) -> None:
     stored = client.ask_native("status", {"status": False})["status"][0]["storesBytes"]
     if may_administer(client) and all(v.free_bytes() > 3 * stored + v.size // 8 for v in client.members.volumes):
         natively = client.draws.maybe(0.25)
-        client.insist("native snapshot" if natively else "Maintenance/Snapshot", attempt_natively if natively else attempt_if_it_fits)
+        client.insist("native snapshot" if natively else "Maintenance/Snapshot", attempt_if_it_fits)
 
 
 CALLS: tuple[Callable[[Client], None], ...] = (inspect, inspect_cluster, read_history, compare_hashes, defragment, back_up, compact)
