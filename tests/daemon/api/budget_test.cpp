@@ -64,8 +64,10 @@ TEST_CASE("after any moves and changes of reservations, a pool counts their sum"
     reservation& b = all.at(random.below(all.size()));
     const std::uint64_t what = random.below(5);
     if (what == 0) a.resize(random.below(100));
-    if (what == 1) a = std::move(b);
-    if (what == 2) a.absorb(std::move(b));
+    if (what == 1)
+      a = std::move(b);
+    else if (what == 2)
+      a.absorb(std::move(b));
     if (what == 3) a.shrink(random.below(a.amount() + 1));
     if (what == 4) a = tenant.try_reserve();
     std::size_t sum = 0;
