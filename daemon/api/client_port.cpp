@@ -30,7 +30,8 @@ namespace quorumd::api {
 namespace {
 
 constexpr auto pause_after_failure = std::chrono::milliseconds(100);
-constexpr auto pause_while_closing = std::chrono::milliseconds(1);
+/// The acceptor polls a full pool, because any loop may return a reservation, and a pool wakes nobody.
+constexpr auto pause_while_full = std::chrono::milliseconds(1);
 constexpr auto check_interval = std::chrono::milliseconds(100); // between two checks of each session
 
 /// A connection beyond limits.clients_max must send its question within this time, because others need its slot.
@@ -140,15 +141,15 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, c
   for (;;) {
     // Refused connections stay open until their loop closes them. Without this pause, a client that connects again and
     // again could use up all file descriptors.
-    while (closing_.is_full()) co_await home_.timers().sleep_for(pause_while_closing);
+    while (closing_.is_full()) co_await home_.timers().sleep_for(pause_while_full);
     loop_state& p = *loops_[next_loop_++ % loops_.size()];
     auto accepted = co_await a->accept(p.loop);
     if (accepted) {
       const bool waits = !at->is_for_metrics && coro::as_secured(**accepted) != nullptr;
       // Further clients wait in the kernel's queue meanwhile, where they take no memory or time of this process.
-      while (waits && handshakes_.is_full()) co_await home_.timers().sleep_for(pause_while_closing);
+      while (waits && handshakes_.is_full()) co_await home_.timers().sleep_for(pause_while_full);
       reservation arrival = at->arrivals ? at->arrivals->reserve() : reservation();
-      while (at->arrivals && !arrival.try_grow()) co_await home_.timers().sleep_for(pause_while_closing);
+      while (at->arrivals && !arrival.try_grow()) co_await home_.timers().sleep_for(pause_while_full);
       if (at->is_for_metrics)
         admit_to_metrics(p, std::move(*accepted), *at);
       else

@@ -26,6 +26,7 @@ constexpr std::size_t paused_timeout_factor_max = 5;
 constexpr auto stall_max = std::chrono::milliseconds(200);
 /// How long a node that stops waits for the kernel to deliver a connection's last bytes.
 constexpr auto delivery_max = std::chrono::seconds(2);
+/// A socket has no event for the delivery of its last byte, so the connection polls.
 constexpr auto delivery_check_interval = std::chrono::milliseconds(2);
 /// How long a connection beyond limits.clients_max may ask for health.
 constexpr auto health_only_for = std::chrono::seconds(10);

@@ -188,6 +188,7 @@ coro::task<bool> claim::predecessor_may_work(limits l) {
   co_return !last.was_announced && (last.is_tagged || waited_at);
 }
 
+/// It polls, because an interruption is only a flag, and a lease runs out without a message.
 coro::task<claim::outcome> claim::hold() {
   while (!is_interrupted_()) {
     if (lost() || is_running_out()) co_return loss();
