@@ -1,10 +1,15 @@
 #include "daemon/health/assessment.hpp"
+#include "daemon/node/control/control_plane.hpp"
+#include "tests/sim/client_host.hpp"
+#include "tests/sim/create_keyspace.hpp"
+#include "tests/sim/keyspaces/group_checker.hpp"
 #include "tests/sim/test_cluster.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +45,11 @@ std::uint64_t acknowledged(test_cluster& w, std::uint64_t puts, coro::duration t
 bool served(test_cluster& w) {
   const node_id leader = w.cluster().leader();
   return leader && w.core(leader).soft().serving;
+}
+
+bool leads_both_groups(test_cluster& w, node_id id) {
+  return std::ranges::count_if(replicas_of(w.cluster().the_node(id)),
+                               [](const replica& r) { return r.core.soft().serving; }) == 2;
 }
 
 term newest_term(test_cluster& w) {
@@ -103,6 +113,42 @@ TEST_CASE("members with slow disks soon elect one with a fast disk, and it stays
     const term before = newest_term(w);
     w.go_on(20s);
     CHECK(newest_term(w) == before);
+  }
+}
+
+TEST_CASE("beside a witness, one member gets all groups although a partition meets a slow election") {
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    CAPTURE(seed);
+    constexpr coro::duration sync = 1500ms;
+    plan p;
+    p.seed = seed;
+    p.first_witness = true;
+    p.load.keyspaces = p.group.groups = 2;
+    p.group.time_interval = 5 * sync;
+    p.wal.segment_bytes = p.wal.reserve_bytes = 262144;
+    test_cluster w(p);
+    w.go_on(1s);
+    client_host host(w.clock(), w.cluster(), std::bind_front(&test_cluster::until, &w));
+    for (const char* name : {"k0", "k1"}) {
+      host.spawn([&] { return create_keyspace(&host, name); });
+      REQUIRE(host.finish("the keyspaces"));
+    }
+    const auto are_together = [&] { return leads_both_groups(w, node_id(1)) || leads_both_groups(w, node_id(2)); };
+    REQUIRE(w.until(are_together, 20s));
+    for (const node_id id : w.cluster().ids())
+      w.cluster().the_process(id).set_log_worker({.least = sync * 4 / 5, .most = sync, .pause_part = 1});
+    REQUIRE(acknowledged(w, 1, 10 * sync) == 1);
+    w.go_on(2 * sync);
+
+    node::node& leader = w.cluster().the_node(w.cluster().leader());
+    leader.call([&leader](node::keyspace&) {
+      leader.the_control_plane().admin().transfer({}, leader.group_loop().now() + 2s,
+                                                  [](const node::member_answer&) {});
+    });
+    REQUIRE(w.until([&] { return !are_together(); }, 2s));
+    w.cluster().network().block(1, 2);
+    w.cluster().network().block(2, 1);
+    CHECK(w.until(are_together, 40s));
   }
 }
 

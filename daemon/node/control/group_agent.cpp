@@ -21,7 +21,8 @@ void group_agent::end_input() {
                                .leader = leader,
                                .first_leader = context_.outside.board.first_leader(),
                                .reaches_witness = std::ranges::any_of(witnesses, is_up),
-                               .has_sole_copy = raft_.members().standing().sole_copy};
+                               .has_sole_copy = raft_.members().standing().sole_copy,
+                               .write_ticks = write_ticks_};
     ignores = witness_rule_.ignores_witnesses(v, context_.clock.ticks(), raft_.election_ticks());
   }
   context_.core.ignore_witnesses(ignores);
@@ -29,6 +30,8 @@ void group_agent::end_input() {
 }
 
 void group_agent::maintain() {
+  // The WAL also times the writes of other groups, while this one is idle or has no leader.
+  write_ticks_ = static_cast<std::uint64_t>(context_.outside.wal.stats().backlog / context_.clock.tick());
   if (member_tracker& members = raft_.members().tracker(); context_.core.soft().serving && !members.is_changing())
     if (const auto next = following(*context_.outside.board.members(), members.in_force())) members.propose(*next);
   raft_.members().post_standing(context_.machine.ready().holds() && probe_.look(context_.loop.now()));

@@ -36,6 +36,7 @@ class group_agent final : public raft_supervisor {
   currency_probe probe_;
   leader_placement placement_;
   witness_rule witness_rule_;
+  std::uint64_t write_ticks_ = 0; ///< see witness_rule::view; reading it takes a lock, so not every turn does
   bool awaits_first_leader_ = false;
 };
 

@@ -15,6 +15,20 @@ TEST_CASE("a group leaves the witness to the leader of group 1, but not for ever
     CHECK(rule.ignores_witnesses(v, 101, 1));
     CHECK_FALSE(rule.ignores_witnesses(v, 100 + witness_rule::grace_timeouts, 1));
   }
+  SUBCASE("a slow write extends the period, up to a limit") {
+    v.first_leader = {};
+    v.write_ticks = 100 * witness_rule::write_ticks_most;
+    CHECK(rule.ignores_witnesses(v, 101, 1));
+    v.write_ticks = 0;
+    const std::uint64_t end = 100 + witness_rule::grace_timeouts * (1 + witness_rule::write_ticks_most);
+    CHECK(rule.ignores_witnesses(v, end - 1, 1));
+    CHECK_FALSE(rule.ignores_witnesses(v, end, 1));
+  }
+  SUBCASE("a slow write after the period does not resume it") {
+    v.first_leader = other;
+    v.write_ticks = 50;
+    CHECK_FALSE(rule.ignores_witnesses(v, 100 + witness_rule::grace_timeouts, 1));
+  }
   SUBCASE("the other member has long been behind") {
     v.has_sole_copy = true;
     CHECK_FALSE(rule.ignores_witnesses(v, 200, 1));
