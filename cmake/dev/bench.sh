@@ -29,6 +29,12 @@ bench_report() {
   bench_rivals report/report.py "$@"
 }
 bench_large() { install_servers etcd-server; bench_python peers/large.py build/release "$@"; }
+bench_objects() {
+  local programs=${KUBE_BIN:-build/kubernetes-1.34/bin}
+  [ -x "$programs/kube-scheduler" ] || die "$programs has no kube-scheduler. Run ./dev kubernetes with micromamba, or set KUBE_BIN"
+  cmd_setup clients
+  PYTHONPATH=tests/clients:tests/kubernetes TMPDIR=$PWD/build exec /usr/bin/python3 -uB tests/bench/peers/real_objects.py "$programs" "$@"
+}
 bench_sites() { install_packages vde-wirefilter vdeplug; bench_runs sites.py "$@"; }
 bench_failover() { FAILOVER_ROUNDS=${1:-20} exec build/release/tests/bench/bench_failover_gap --minimal; }
 bench_apart() { APART_MS=${1:-1} exec build/release/tests/bench/bench_members_apart --minimal; }
@@ -46,6 +52,7 @@ declare -A benchmarks=(
   [growth]='quorumd: bench_runs growth.py'
   [everyday]='quorumd bench_everyday bench_everyday_floor: tuned bench_rivals peers/everyday.py'
   [large]='quorumd bench_large: tuned bench_large'
+  [objects]='quorumd: bench_objects'
   [archive]='quorumd bench_everyday: tuned bench_python peers/archive.py build/release'
   [sites]='quorumd: bench_sites'
   [hotstuff]='quorumd: bench_runs hotstuff.py'

@@ -11,17 +11,17 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr const char* large_usage =
-    "usage: bench_large SCALE COMPACTION_SECONDS IP:PORT[,IP:PORT ...] ...\n"
+    "usage: bench_large pods|random OBJECTS LEASES UPDATES_A_SECOND COMPACTION_SECONDS IP:PORT[,IP:PORT ...] ...\n"
+    "       bench_large dump PODS VERSIONS\n"
     "Each list of addresses is one store. Each line of the input is a phase, and its members as digits from 0:\n"
-    "  fill 012   creates all keys\n"
-    "  run 012    updates at a fixed rate, watches, lists and compacts, until an empty line\n"
-    "  rush 01    updates as fast as possible and compacts, until an empty line\n";
+    "  fill 012     creates all keys\n"
+    "  rewrite 012  updates each object once, as fast as possible\n"
+    "  list 0       lists all objects once\n"
+    "  run 012      updates at a fixed rate, watches, lists and compacts, until an empty line\n"
+    "  rush 01      updates as fast as possible and compacts, until an empty line\n"
+    "'dump' prints that many versions of that many pods in the format of real_objects.py.\n";
 
-// The sizes at scale 1.
-constexpr double all_objects = 1'000'000;
-constexpr double updates_a_second = 10'500;
-
-constexpr std::size_t objects_for_a_lease = 10;
+constexpr std::size_t mean_pod_bytes = 15'000;
 constexpr std::size_t updates_for_an_object = 21; // the other twenty update leases
 constexpr std::size_t closed_loop_calls = 512;
 constexpr std::size_t open_loop_calls_max = 3000; // etcd refuses calls when 5,000 entries wait
@@ -37,20 +37,48 @@ std::string read_line() {
   return line;
 }
 
+std::size_t parse_count(const char* name, const char* text) {
+  return static_cast<std::size_t>(parse_number(name, text, 0, 1e9));
+}
+
+void dump(std::size_t pods, std::size_t versions) {
+  const auto print = [](const std::string& field) {
+    for (int shift = 0; shift < 32; shift += 8) std::cout.put(static_cast<char>(field.size() >> shift));
+    std::cout << field;
+  };
+  object_maker values(mean_pod_bytes);
+  for (std::size_t i = 0; pods > 0 && i < versions; ++i) {
+    const std::size_t pod = i % pods * object_maker::namespaces; // one namespace has workloads of all sizes
+    print(object_maker::pod_key(pod));
+    print(values.pod(pod, i / pods));
+  }
+}
+
+/// The numbers are sums over all stores.
+struct load_plan {
+  content kind = content::pods;
+  std::size_t objects = 0;
+  std::size_t leases = 0;
+  double rate = 0; ///< updates a second
+  double compaction_seconds = 0;
+};
+
 class large_load {
  public:
-  large_load(double scale, double compaction_seconds, std::span<char*> stores)
-      : rate_(updates_a_second * scale)
-      , compact_every_(std::max<std::size_t>(1, static_cast<std::size_t>(rate_ * compaction_seconds) / stores.size())) {
-    const std::size_t in_namespace =
-        static_cast<std::size_t>(all_objects * scale) / stores.size() / large_store::namespaces;
+  large_load(const load_plan& plan, std::span<char*> stores)
+      : rate_(plan.rate)
+      , compact_every_(
+            std::max<std::size_t>(1, static_cast<std::size_t>(rate_ * plan.compaction_seconds) / stores.size())) {
+    const std::size_t in_namespace = plan.objects / stores.size() / large_store::namespaces;
     const std::size_t objects = std::max<std::size_t>(in_namespace, 1) * large_store::namespaces;
+    const std::size_t leases = std::max<std::size_t>(plan.leases / stores.size(), 1);
     objects_ = objects * stores.size();
+    leases_ = leases * stores.size();
     for (const char* store : stores) {
       std::vector<sockaddr_in> addresses;
       std::istringstream list(store);
       for (std::string address; std::getline(list, address, ',');) addresses.push_back(parse_address(address));
-      stores_.emplace_back(std::move(addresses), objects, objects / objects_for_a_lease, values_, results_);
+      stores_.emplace_back(std::move(addresses), objects, leases, plan.kind, values_, results_);
     }
   }
 
@@ -65,6 +93,10 @@ class large_load {
     const auto begin = steady_clock::now();
     if (phase == "fill")
       fill();
+    else if (phase == "rewrite")
+      write_each(resource::object, objects_);
+    else if (phase == "list")
+      list();
     else if (phase == "run")
       run();
     else if (phase == "rush")
@@ -83,13 +115,24 @@ class large_load {
   large_store& store_at(std::size_t turn) { return stores_[turn % stores_.size()]; }
 
   void fill() {
-    for (std::size_t i = 0; i < objects_ + objects_ / objects_for_a_lease; ++i) {
+    write_each(resource::object, objects_);
+    write_each(resource::lease, leases_);
+    for (large_store& store : stores_) store.compact(); // the first call only notes the revision
+  }
+
+  void write_each(resource r, std::size_t keys) {
+    for (std::size_t i = 0; i < keys; ++i) {
       await_calls(closed_loop_calls - 1, fill_failures_max);
-      if (!store_at(i).update(i < objects_ ? resource::object : resource::lease, steady_clock::now()))
-        fail("the fill reached a key twice");
+      if (!store_at(i).update(r, steady_clock::now())) fail("one pass reached a key twice");
     }
     await_calls(0, fill_failures_max);
-    for (large_store& store : stores_) store.compact(); // the first call only notes the revision
+  }
+
+  void list() {
+    for (std::size_t i = 0; i < large_store::namespaces * stores_.size(); ++i) {
+      store_at(i).list();
+      await_calls(0, 0);
+    }
   }
 
   /// An update that cannot start in time starts later, and its latency includes the delay.
@@ -172,8 +215,9 @@ class large_load {
   const double rate_;
   const std::size_t compact_every_; ///< updates until the next store compacts
   std::size_t objects_ = 0;
+  std::size_t leases_ = 0;
   std::size_t updates_ = 0;
-  object_maker values_;
+  object_maker values_{mean_pod_bytes};
   tally results_;
   std::size_t not_started_ = 0;
   bool is_stopped_ = false;
@@ -186,11 +230,20 @@ class large_load {
 
 int main(int argc, char** argv) {
   using namespace quorumd::peers;
-  if (argc < 4) {
+  const std::string_view mode = argc > 1 ? argv[1] : "";
+  if (mode == "dump" && argc == 4) {
+    dump(parse_count("PODS", argv[2]), parse_count("VERSIONS", argv[3]));
+    return 0;
+  }
+  if (argc < 7 || (mode != "pods" && mode != "random")) {
     std::fputs(large_usage, stderr);
     return 64;
   }
-  large_load load(parse_number("SCALE", argv[1], 1e-4, 100), parse_number("COMPACTION_SECONDS", argv[2], 0.01, 86'400),
-                  {argv + 3, argv + argc});
+  large_load load({.kind = mode == "pods" ? content::pods : content::random,
+                   .objects = parse_count("OBJECTS", argv[2]),
+                   .leases = parse_count("LEASES", argv[3]),
+                   .rate = parse_number("UPDATES_A_SECOND", argv[4], 1, 1e7),
+                   .compaction_seconds = parse_number("COMPACTION_SECONDS", argv[5], 0.01, 86'400)},
+                  {argv + 6, argv + argc});
   for (std::string line = read_line(); !line.empty(); line = read_line()) load.run_phase(line);
 }

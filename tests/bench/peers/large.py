@@ -11,14 +11,17 @@ import http.client
 import json
 import os
 import pathlib
+import statistics
+import subprocess
 import sys
 import tempfile
 import time
+from typing import Any
 
 import real_etcd
 from compare import handle_signals, interrupt, positive, progress
-from large_rig import (MIB, TIMEOUT, Clients, LargeCluster, LargeEtcd, LargeQuorumd, Plan, Report, call, encoded, peak_bytes_of,
-                       wait_until)
+from large_rig import (MIB, TIMEOUT, Clients, LargeCluster, LargeEtcd, LargeQuorumd, Plan, Report, Version, call, encoded,
+                       peak_bytes_of, versions_in, wait_until)
 from processes import Failure, cpu_seconds, written_bytes
 from tables import figure, print_table
 
@@ -26,6 +29,13 @@ GROUPS = 16
 TRAILING_ENTRIES = 11_000  # more than quorumd and etcd keep before a snapshot
 DELETED_KEYS = 2_000_000
 TXN_PUTS = 128
+CAPACITY_PODS = 1_000_000
+RANDOM_KEYS = 500_000
+NO_COMPACTION = 86_400  # seconds between compactions
+RESTARTS = 3
+LISTS = 5
+COPIES = 20  # the compared objects must need more memory than the buffers of the member
+SAMPLE_PODS, SAMPLE_VERSIONS = 300, 1800  # unless there are real objects
 
 
 @dataclasses.dataclass
@@ -42,21 +52,23 @@ class Subject:
         self.figures[name] = value
         progress(f"{self.name}: {name}: {f'{value:,}' if isinstance(value, int) else figure(value)}")
 
-    def cluster(self) -> LargeCluster:
-        return self.quorumd() if self.program else LargeEtcd(self.plan, self.folder / "members")
+    def cluster(self, **changes: Any) -> LargeCluster:
+        """The changes apply to the plan."""
+        if self.program:
+            return self.quorumd(**changes)
+        return LargeEtcd(dataclasses.replace(self.plan, **changes), self.folder / "members")
 
-    def quorumd(self, groups: int = 1, share: float = 1) -> LargeQuorumd:
+    def quorumd(self, groups: int = 1, **changes: Any) -> LargeQuorumd:
         assert self.program
-        plan = dataclasses.replace(self.plan, scale=self.plan.scale * share)
-        return LargeQuorumd(plan, self.folder / "members", self.program, groups)
+        return LargeQuorumd(dataclasses.replace(self.plan, **changes), self.folder / "members", self.program, groups)
 
     def backup(self, share: float = 1) -> pathlib.Path:
         """A snapshot with that share of the keys. The cases share it."""
         file = self.folder / f"backup-{share}.snap"
         if not file.exists():
-            c = self.quorumd(share=share)
+            c = self.quorumd(scale=self.plan.scale * share)
             with c.running(size=1), contextlib.closing(Clients(c)) as clients:
-                clients.fill()
+                clients.complete("fill")
                 c.admin("snapshot", "save", file)
         return file
 
@@ -70,11 +82,44 @@ def note_calls(s: Subject, phase: str, report: Report) -> None:
     s.note(f"{phase}, missing events", report["missing_events"])
 
 
+def memory_mib(c: LargeCluster, field: str = "RssAnon") -> float:
+    """The highest of all members. The default leaves out the page cache."""
+    return max(c.memory(i, field) for i in c.members) / MIB
+
+
+def write_all(s: Subject, c: LargeCluster, clients: Clients, phase: str) -> None:
+    cpu = cpu_seconds(c.pids())
+    report = clients.complete(phase)
+    s.note(f"{phase}, s", float(report["seconds"]))
+    s.note(f"{phase}, keys and values, MiB", report["updated_bytes"] / MIB)
+    s.note(f"{phase}, CPU of all members for a write, us", (cpu_seconds(c.pids()) - cpu) * 1e6 / max(report["updates"], 1))
+    s.note(f"{phase}, failed calls", report["failed"])
+    s.note(f"{phase}, memory afterwards, MiB", memory_mib(c))
+
+
 def fill(s: Subject, c: LargeCluster, clients: Clients) -> None:
-    report = clients.fill()
-    s.note("fill, s", float(report["seconds"]))
-    s.note("fill, failed calls", report["failed"])
-    s.note("fill, memory afterwards, MiB", max(c.memory(i, "RssAnon") for i in c.members) / MIB)
+    write_all(s, c, clients, "fill")
+
+
+def fill_with_history(s: Subject, c: LargeCluster, clients: Clients) -> None:
+    """Each object has two versions afterwards."""
+    fill(s, c, clients)
+    write_all(s, c, clients, "rewrite")
+    with c.connect(0) as connection:
+        if call(connection, "range", key=encoded("probe"), revision=2) is None:
+            raise Failure("the member has compacted the history")
+
+
+def list_all(s: Subject, c: LargeCluster, clients: Clients) -> None:
+    def once() -> tuple[float, float]:
+        cpu = cpu_seconds(c.pids())
+        seconds = clients.complete("list")["seconds"]
+        return float(seconds), cpu_seconds(c.pids()) - cpu
+
+    seconds, cpu = zip(*(once() for _ in range(LISTS)))
+    s.note("list, median time, s", statistics.median(seconds))
+    s.note("list, median CPU, s", statistics.median(cpu))
+    s.note("list, lowest CPU, s", min(cpu))
 
 
 def sustain(s: Subject, c: LargeCluster, clients: Clients) -> None:
@@ -149,6 +194,104 @@ def load(s: Subject) -> None:
         sustain(s, c, clients)
         s.note("restart after the load, s", c.revive(c.kill_follower()))
         catch_up(s, c, clients)
+
+
+def disk(s: Subject) -> None:
+    """The load alone, with its writes to the disk"""
+    c = s.cluster()
+    with c.running(), contextlib.closing(Clients(c)) as clients:
+        fill(s, c, clients)
+        sustain(s, c, clients)
+
+
+def capacity(s: Subject) -> None:
+    """One member with a million pods, and as much history"""
+    c = s.quorumd(objects=CAPACITY_PODS, leases=0)
+    with c.running(size=1):
+        with contextlib.closing(Clients(c)) as clients:
+            fill_with_history(s, c, clients)
+        s.note("writes, peak memory, MiB", memory_mib(c, "VmHWM"))
+        s.note("writes, disk space afterwards, MiB", c.disk_bytes(0) / MIB)
+        s.note("restart after the writes, s", c.revive(c.kill(0)))
+        c.settle()
+        s.note("restart after the writes, peak memory, MiB", memory_mib(c, "VmHWM"))
+        pathlib.Path(f"/proc/{c.pids()[0]}/clear_refs").write_text("5")  # resets the peak
+        began = time.monotonic()
+        s.note("snapshot, MiB", c.take_snapshot() / MIB)
+        s.note("snapshot, s", time.monotonic() - began)
+        s.note("snapshot, peak memory, MiB", memory_mib(c, "VmHWM"))
+        s.note("restart after the snapshot, s", c.revive(c.kill(0)))
+        c.settle()
+        s.note("restart after the snapshot, peak memory, MiB", memory_mib(c, "VmHWM"))
+
+
+def history(s: Subject) -> None:
+    """Three members with pods and as much history; a follower restarts under the load"""
+    c = s.cluster(compact_every=NO_COMPACTION)
+    with c.running(), contextlib.closing(Clients(c)) as clients:
+        fill_with_history(s, c, clients)
+        restarts, peaks = [], []
+        for _ in range(RESTARTS):
+            leader = c.addresses.index(c.leader())
+            down = next(i for i in c.members if i != leader)
+            clients.begin("run", without=down)
+            time.sleep(min(s.plan.seconds / RESTARTS, 10))
+            restarts.append(c.revive(c.kill(down)))
+            peaks.append(c.memory(down, "VmHWM"))
+            report = clients.end()
+        s.note("restart under load, median, s", statistics.median(restarts))
+        s.note("restart under load, longest, s", max(restarts))
+        s.note("restart under load, peak memory with mapped files, MiB", max(peaks) / MIB)
+        note_calls(s, "last restart", report)
+        s.note("memory at the end, MiB", memory_mib(c))
+
+
+def lists(s: Subject) -> None:
+    """One member lists all pods, in pages of 500"""
+    c = s.cluster(leases=0)
+    with c.running(size=1), contextlib.closing(Clients(c)) as clients:
+        fill_with_history(s, c, clients)
+        list_all(s, c, clients)
+
+
+def random(s: Subject) -> None:
+    """Three members with random values of 2 KiB"""
+    c = s.cluster(values="random", objects=RANDOM_KEYS, leases=0)
+    with c.running(), contextlib.closing(Clients(c)) as clients:
+        fill_with_history(s, c, clients)
+        list_all(s, c, clients)
+        s.note("peak memory with mapped files, MiB", memory_mib(c, "VmHWM"))
+        s.note("restart, s", c.revive(c.kill_follower()))
+
+
+def note_ratios(s: Subject, label: str, versions: list[Version]) -> None:
+    """Each copy has its own prefix, so an object has the same neighbours in all copies. Deletions are left out."""
+    copies = max(1, min(COPIES, round(COPIES * s.plan.scale)))
+    c = s.quorumd(scale=1, settings=["raft.cache_bytes_max=1MiB", *s.plan.settings])
+    with c.running(size=1), c.connect(0) as connection:
+        empty = c.memory(0, "RssAnon")
+        for key, value in versions:
+            text = encoded(value)
+            puts = [{"request_put": {"key": encoded(b"%02d%s" % (copy, key)), "value": text}} for copy in range(copies)]
+            if call(connection, "txn", success=puts) is None:
+                raise Failure(f"cannot put {key!r}")
+        c.settle()
+        plain = copies * sum(len(key) + len(value) for key, value in versions)
+        s.note(f"{label}, plain, MiB", plain / MIB)
+        s.note(f"{label}, plain over memory", plain / max(c.memory(0, "RssAnon") - empty, 1))
+        s.note(f"{label}, plain over snapshot", plain / c.take_snapshot())
+
+
+def objects(s: Subject) -> None:
+    """How well a member compresses the generated pods, and those that Kubernetes wrote"""
+    real = [version for version in versions_in(s.plan.real_objects.read_bytes()) if version[1]] if s.plan.real_objects else []
+    pods = [version for version in real if version[0].startswith(b"/registry/pods/")]
+    sizes = (len(dict(pods)), len(pods)) if pods else (SAMPLE_PODS, SAMPLE_VERSIONS)
+    dump = subprocess.run([s.plan.generator, "dump", *map(str, sizes)], stdout=subprocess.PIPE, check=True).stdout
+    for label, versions in (("generated pods", versions_in(dump)), ("real pods", pods), ("real store", real)):
+        if versions:
+            note_ratios(s, f"{label}, all versions", versions)
+            note_ratios(s, f"{label}, newest only", list(dict(versions).items()))
 
 
 def groups(s: Subject) -> None:
@@ -234,8 +377,10 @@ def delete(s: Subject) -> None:
             put_after_deletion(s, c, label)
 
 
-CASES = {case.__name__: case for case in (load, groups, keyspace, status, delete)}
-ETCD_CASES = ("load", "delete")
+# 'objects' is last, because it enlarges this process, and with it the figures of peak_bytes_of().
+CASES = {case.__name__: case for case in (load, disk, capacity, history, lists, random, groups, keyspace, status, delete, objects)}
+DEFAULT_CASES = [name for name in CASES if name != "disk"]  # 'load' has its figures too
+ETCD_CASES = ("load", "disk", "history", "lists", "random", "delete")
 
 
 def run_case(name: str, subjects: list[Subject]) -> bool:
@@ -252,7 +397,7 @@ def run_case(name: str, subjects: list[Subject]) -> bool:
     if figures := dict.fromkeys(row for s in subjects for row in s.figures):
         plan = subjects[0].plan
         notes = [f"Scale: {plan.scale:g}."]
-        if name in ("load", "groups"):
+        if name in ("load", "disk", "groups"):
             notes.append(f"The load runs for {plan.seconds:g} s, with a compaction every {plan.compact_every:g} s.")
         notes += [f"Version: etcd {real_etcd.version()}." for s in subjects if not s.program]
         print_table(name, CASES[name].__doc__, ["figure", *(s.name for s in subjects)],
@@ -265,16 +410,20 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", metavar="BUILD_FOLDER", type=lambda text: pathlib.Path(text).resolve())
     parser.add_argument("words", metavar="CASE|[NAME=]PROGRAM", nargs="*",
-                        help=f"cases ({', '.join(CASES)}; default: all), and further programs of quorumd")
+                        help=f"cases ({', '.join(CASES)}; default: all but disk), and further programs of quorumd")
     parser.add_argument("--scale", type=positive(float), default=1, help="multiplies the numbers of keys and the rates; from 0.001")
     parser.add_argument("--seconds", type=positive(float), default=600, help="the length of the load; default: 600")
     parser.add_argument("--compact-every", metavar="SECONDS", type=positive(float), default=30, help="default: 30")
     parser.add_argument("--set", metavar="KEY=VALUE", action="append", default=[], help="a setting for quorumd's members")
+    parser.add_argument("--pods", type=positive(int), default=Plan.objects,
+                        help=f"their number at scale 1, except in the cases capacity and random; default: {Plan.objects}")
+    parser.add_argument("--real-objects", metavar="FILE", type=pathlib.Path, help="for the case objects; ./dev bench objects writes it")
     rivals = parser.add_mutually_exclusive_group()
     rivals.add_argument("--without-etcd", action="store_true")
     rivals.add_argument("--only-etcd", action="store_true")
     arguments = parser.parse_intermixed_args()
-    plan = Plan(arguments.build, arguments.scale, arguments.seconds, arguments.compact_every, arguments.set)
+    plan = Plan(arguments.build, arguments.scale, arguments.seconds, arguments.compact_every, arguments.set, arguments.real_objects,
+                objects=arguments.pods)
     programs: dict[str, str | None] = {}
     own = f"quorumd={os.environ.get('QUORUMD_BIN') or plan.build / 'quorumd'}"
     for word in ([] if arguments.only_etcd else [own]) + [word for word in arguments.words if word not in CASES]:
@@ -289,7 +438,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="large.", dir=plan.build) as folder:
         subjects = [Subject(name, program, plan, pathlib.Path(tempfile.mkdtemp(dir=folder))) for name, program in programs.items()]
         passed = [run_case(case, [s for s in subjects if s.program or case in ETCD_CASES])
-                  for case in [word for word in arguments.words if word in CASES] or list(CASES)]
+                  for case in [name for name in CASES if name in arguments.words] or DEFAULT_CASES]
     return 0 if all(passed) else 1
 
 

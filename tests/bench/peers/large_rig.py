@@ -21,8 +21,10 @@ import clusters
 from processes import Failure, memory_bytes, output_of, wait_until_idle
 
 MIB = 2**20
+POD_BYTES = 15_000  # the mean; see large.cpp
 TIMEOUT = 1200  # seconds for one step
 Report = dict[str, float]  # see print_report() in large.cpp
+Version = tuple[bytes, bytes]  # a key and its value
 
 
 @dataclasses.dataclass(frozen=True)
@@ -32,10 +34,22 @@ class Plan:
     seconds: float
     compact_every: float
     settings: list[str]  # for quorumd
+    real_objects: pathlib.Path | None = None  # from real_objects.py
+    values: str = "pods"  # or "random"
+
+    # These three hold at scale 1.
+    objects: int = 100_000
+    leases: int = 100_000
+    updates_a_second: int = 10_500
 
     @property
     def quota_bytes(self) -> int:
-        return math.ceil(self.scale) * 16 * 2**30
+        """History may take half of it, which is enough for a further version of each pod."""
+        return max(math.ceil(self.scale) * 16 * 2**30, round(4 * self.objects * self.scale * POD_BYTES))
+
+    @property
+    def generator(self) -> pathlib.Path:
+        return self.build / "tests/bench/peers/bench_large"
 
 
 def wait_until(holds: Callable[[], bool], what: str, pause: float = 0.02) -> None:
@@ -46,8 +60,8 @@ def wait_until(holds: Callable[[], bool], what: str, pause: float = 0.02) -> Non
         time.sleep(pause)
 
 
-def encoded(text: str) -> str:
-    return base64.b64encode(text.encode()).decode()
+def encoded(text: str | bytes) -> str:
+    return base64.b64encode(text.encode() if isinstance(text, str) else text).decode()
 
 
 def call(connection: http.client.HTTPConnection, method: str, **request: object) -> Any:
@@ -56,6 +70,18 @@ def call(connection: http.client.HTTPConnection, method: str, **request: object)
     response = connection.getresponse()
     body = response.read()
     return json.loads(body) if response.status == 200 else None
+
+
+def versions_in(dump: bytes) -> list[Version]:
+    """Parses the format of real_objects.py."""
+    fields, at = [], 0
+    while at < len(dump):
+        begin = at + 4
+        at = begin + int.from_bytes(dump[at:begin], "little")
+        fields.append(dump[begin:at])
+    if at > len(dump) or len(fields) % 2:
+        raise Failure("the file of objects is truncated, or is not from real_objects.py")
+    return list(zip(fields[::2], fields[1::2]))
 
 
 def peak_bytes_of(words: list[str], folder: pathlib.Path) -> int:
@@ -112,6 +138,13 @@ class LargeCluster(clusters.Cluster):
     def memory(self, i: int, field: str) -> int:
         return memory_bytes(self.processes[i].pid, field)
 
+    def disk_bytes(self, i: int) -> int:
+        total = 0
+        for file in (self.folder / f"n{i + 1}").rglob("*"):
+            with contextlib.suppress(FileNotFoundError):  # the member has removed it
+                total += file.stat().st_blocks * 512
+        return total
+
     def snapshots(self, i: int) -> set[str]:
         return {file.stem for file in (self.folder / f"n{i + 1}" / self.SNAPSHOTS).glob("*.snap")}
 
@@ -133,7 +166,9 @@ class LargeCluster(clusters.Cluster):
 
     def kill_follower(self) -> int:
         leader = self.leader()
-        i = next(i for i in self.members if self.addresses[i] != leader)
+        return self.kill(next(i for i in self.members if self.addresses[i] != leader))
+
+    def kill(self, i: int) -> int:
         self.processes[i].kill()
         self.processes[i].wait()
         return i
@@ -200,6 +235,30 @@ class LargeQuorumd(LargeCluster, clusters.Quorumd):
     def admin(self, *words: object) -> str:
         return str(output_of(self.admin_words(*words), TIMEOUT, self.folder))
 
+    def take_snapshot(self) -> int:
+        """Returns the size of a new snapshot of the first member.
+
+        A backup makes the member take it. The command is killed before it copies the snapshot, which saves disk space."""
+        def taken() -> int:
+            self.check_running()
+            return int((self.folder / "n1.log").read_text(errors="replace").count("snapshot taken"))
+
+        folder = self.folder / "n1" / self.SNAPSHOTS
+        wait_until(lambda: all(file.suffix == ".snap" for file in folder.iterdir()), "the end of an earlier snapshot")
+        with self.connect(0) as connection:
+            call(connection, "put", key=encoded("probe"))  # the last snapshot is now stale
+        before, files = taken(), set(folder.iterdir())
+        with subprocess.Popen(self.admin_words("snapshot", "save", "--force", "backup"), cwd=self.folder,
+                              stdout=subprocess.DEVNULL) as backup:
+            try:
+                wait_until(lambda: backup.poll() is not None or not files.issuperset(folder.iterdir()), "a snapshot to begin")
+                if backup.returncode:
+                    raise Failure(f"snapshot save ended with code {backup.returncode}")
+            finally:
+                backup.kill()
+        wait_until(lambda: taken() > before, "a snapshot")
+        return int(max(folder.glob("*.snap")).stat().st_size)
+
     def create_keyspaces(self) -> None:
         """Gives one keyspace of each group a port. A name decides its group, so further keyspaces stay empty."""
         by_group: dict[int, str] = {}
@@ -223,7 +282,8 @@ class Clients:
 
     def __init__(self, cluster: LargeCluster):
         self.cluster, plan = cluster, cluster.plan
-        words = [plan.build / "tests/bench/peers/bench_large", plan.scale, plan.compact_every, *map(",".join, cluster.stores())]
+        sizes = (round(number * plan.scale) for number in (plan.objects, plan.leases, plan.updates_a_second))
+        words = [plan.generator, plan.values, *sizes, plan.compact_every, *map(",".join, cluster.stores())]
         self.process = subprocess.Popen(list(map(str, words)), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def close(self) -> None:
@@ -242,8 +302,9 @@ class Clients:
         print(file=self.process.stdin, flush=True)
         return self.report()
 
-    def fill(self) -> Report:
-        self.begin("fill")
+    def complete(self, phase: str) -> Report:
+        """Runs a phase that ends by itself, and waits for work that the members have put off."""
+        self.begin(phase)
         report = self.report()
         self.cluster.settle()
         return report

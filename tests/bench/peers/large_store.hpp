@@ -3,55 +3,16 @@
 
 #include "tests/bench/peers/grpc_connection.hpp"
 #include "tests/bench/peers/kubernetes.hpp"
+#include "tests/bench/peers/objects.hpp"
 #include "tests/bench/peers/workload.hpp"
 
 #include <google/protobuf/io/coded_stream.h>
 
 #include <algorithm>
-#include <array>
 #include <deque>
 #include <random>
 
 namespace quorumd::peers {
-
-/// Makes values from the words of a pod's fields and from random identifiers, so they compress in part.
-class object_maker {
- public:
-  /// The value is valid until the next call.
-  const std::string& make(std::size_t bytes) {
-    static constexpr std::array<std::string_view, 16> fields = {
-        "app.kubernetes.io/instance",
-        "pod-template-hash",
-        "kube-controller-manager",
-        "containerd://",
-        "registry.k8s.io/pause@sha256:",
-        "/var/run/secrets/kubernetes.io/serviceaccount",
-        "kube-api-access-",
-        "node.kubernetes.io/unreachable",
-        "/dev/termination-log",
-        "topology.kubernetes.io/zone",
-        "default-scheduler",
-        R"({"f:metadata":{"f:generateName":{},"f:labels":{".":{},)",
-        R"("f:ownerReferences":{".":{},"k:{\"uid\":)",
-        R"("f:lastProbeTime":{},"f:lastTransitionTime":{},)",
-        R"("f:imagePullPolicy":{},"f:resources":{},)",
-        "ContainersReady"};
-    value_.clear();
-    while (value_.size() < bytes) {
-      std::uint64_t dice = random_();
-      value_ += fields[dice % fields.size()];
-      std::array<char, 15> identifier{};
-      for (char& digit : identifier) digit = "0123456789abcdef"[(dice >>= 4) % 16];
-      value_.append(identifier.data(), identifier.size());
-    }
-    value_.resize(bytes);
-    return value_;
-  }
-
- private:
-  std::mt19937_64 random_{1};
-  std::string value_;
-};
 
 /// The results of one phase, over all stores.
 struct tally {
@@ -67,16 +28,18 @@ struct tally {
 };
 
 enum class resource { object, lease };
+enum class content { pods, random };
 
 class large_store {
  public:
-  static constexpr std::size_t namespaces = 10;
+  static constexpr std::size_t namespaces = object_maker::namespaces;
 
-  large_store(std::vector<sockaddr_in> addresses, std::size_t objects, std::size_t leases, object_maker& values,
-              tally& results)
+  large_store(std::vector<sockaddr_in> addresses, std::size_t objects, std::size_t leases, content kind,
+              object_maker& values, tally& results)
       : addresses_(std::move(addresses))
       , objects_(objects)
       , leases_(leases)
+      , content_(kind)
       , values_(values)
       , results_(results) {}
 
@@ -97,9 +60,9 @@ class large_store {
   /// Watches both prefixes at each member.
   void watch() {
     for (grpc_connection& member : members_)
-      for (const char* prefix : {object_prefix, lease_prefix})
+      for (const std::string_view prefix : {object_maker::pod_prefix, lease_prefix})
         member.open_stream(
-            "/etcdserverpb.Watch/Watch", framed(watch_of(prefix, newest_ + 1)),
+            "/etcdserverpb.Watch/Watch", framed(watch_of(std::string(prefix), newest_ + 1)),
             [this](std::string_view m) { count_events(m); }, [this](const std::string& why) { count_failure(why); });
     watchers_ = std::ssize(members_);
   }
@@ -107,7 +70,7 @@ class large_store {
   /// Creates or updates the next key. Returns false if its last update is still in flight.
   [[nodiscard]] bool update(resource r, steady_clock::time_point due) {
     key_ring& ring = r == resource::lease ? leases_ : objects_;
-    key_state& key = ring.keys[ring.turn % ring.keys.size()];
+    key_state& key = ring.next();
     if (std::exchange(key.in_flight, true)) return false;
     ++ring.turn;
     send_update(r, key, due);
@@ -117,7 +80,7 @@ class large_store {
   /// Lists the next namespace in pages, unless a list is in flight.
   void list() {
     if (std::exchange(is_listing_, true)) return;
-    const std::string prefix = namespace_of(lists_++);
+    const std::string prefix = object_maker::prefix_of_namespace(lists_++);
     page_.set_key(prefix);
     page_.set_range_end(end_of_prefix(prefix));
     page_.set_limit(page_keys);
@@ -140,32 +103,31 @@ class large_store {
   }
 
  private:
-  static constexpr const char* object_prefix = "/registry/pods/";
-  static constexpr const char* lease_prefix = "/registry/leases/kube-node-lease/";
-  static constexpr std::size_t object_bytes = 2048;
-  static constexpr std::size_t lease_bytes = 500;
+  static constexpr std::string_view lease_prefix = "/registry/leases/kube-node-lease/";
   static constexpr std::int64_t page_keys = 500;
   static constexpr std::size_t failures_shown = 3;
 
   struct key_state {
     std::int64_t revision = 0; ///< 0 before the key exists
     std::uint32_t number = 0;
+    std::uint32_t version = 0; ///< the next one to write
     bool in_flight = false;
   };
-  /// The keys take turns in a random order.
+  /// The keys are created in their order, as the pods of a workload are. Then they take turns in a random order.
   struct key_ring {
     explicit key_ring(std::size_t size)
-        : keys(size) {
-      for (std::uint32_t i = 0; i < size; ++i) keys[i].number = i;
-      std::ranges::shuffle(keys, std::mt19937_64(size));
+        : keys(size)
+        , order(size) {
+      for (std::uint32_t i = 0; i < size; ++i) order[i] = keys[i].number = i;
+      std::ranges::shuffle(order, std::mt19937_64(size));
     }
+    key_state& next() { return keys[turn < keys.size() ? turn : order[turn % keys.size()]]; }
+
     std::vector<key_state> keys;
+    std::vector<std::uint32_t> order;
     std::size_t turn = 0;
   };
 
-  static std::string namespace_of(std::size_t number) {
-    return object_prefix + ("namespace-" + std::to_string(number % namespaces) + "/");
-  }
   static std::uint64_t us_since(steady_clock::time_point begin) {
     return (steady_clock::now() - begin) / std::chrono::microseconds(1);
   }
@@ -191,9 +153,11 @@ class large_store {
 
   void send_update(resource r, key_state& key, steady_clock::time_point due) {
     const bool is_lease = r == resource::lease;
-    const std::string name = (is_lease ? std::string(lease_prefix) + "node-" : namespace_of(key.number) + "pod-") +
-                             std::to_string(key.number);
-    const std::string& value = values_.make(is_lease ? lease_bytes : object_bytes);
+    const std::string name =
+        is_lease ? std::string(lease_prefix) + "node-" + std::to_string(key.number) : object_maker::pod_key(key.number);
+    const std::string& value = is_lease                    ? values_.lease(key.number, key.version)
+                               : content_ == content::pods ? values_.pod(key.number, key.version)
+                                                           : values_.random(key.number, key.version);
     set_update(txn_, name, key.revision, value);
     const auto finish = [this, r, &key, due] {
       if (key.revision == 0) return send_update(r, key, due); // the fill must create every key
@@ -209,6 +173,7 @@ class large_store {
       }
       key.revision = answer_.header().revision();
       newest_ = std::max(newest_, key.revision);
+      ++key.version;
       ++results_.updates;
       results_.updated_bytes += bytes;
       results_.events_due += watchers_;
@@ -251,6 +216,7 @@ class large_store {
   const std::vector<sockaddr_in> addresses_;
   key_ring objects_;
   key_ring leases_;
+  const content content_;
   object_maker& values_;
   tally& results_;
   std::deque<grpc_connection> members_;
