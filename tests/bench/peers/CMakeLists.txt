@@ -8,7 +8,8 @@ target_link_libraries(bench_peers_load PRIVATE quorumd_flags quorumd_metrics Pkg
 # The loads of everyday.py and large.py.
 foreach(what everyday large)
   add_executable(bench_${what} ${what}.cpp)
-  target_link_libraries(bench_${what} PRIVATE quorumd_flags quorumd_metrics quorumd_etcd_messages PkgConfig::NGHTTP2)
+  target_link_libraries(bench_${what} PRIVATE quorumd_flags quorumd_metrics quorumd_etcd_messages PkgConfig::NGHTTP2
+    PkgConfig::OPENSSL)
 endforeach()
 
 add_executable(bench_everyday_floor everyday_floor.cpp)

@@ -4,7 +4,9 @@ import contextlib
 import http.client
 import json
 import os
+import pathlib
 import socket
+import ssl
 import struct
 import subprocess
 import time
@@ -36,8 +38,13 @@ def ask(address, request, reply_bytes):
             return reply.read(reply_bytes)
 
 
-def leads_by_etcd_status(address):
-    connection = http.client.HTTPConnection(address, timeout=5)
+def leads_by_etcd_status(address, certificates=None):
+    if certificates:
+        context = ssl.create_default_context(cafile=certificates / "ca.crt")
+        context.load_cert_chain(certificates / "client.crt", certificates / "client.key")
+        connection = http.client.HTTPSConnection(address, timeout=5, context=context)
+    else:
+        connection = http.client.HTTPConnection(address, timeout=5)
     try:
         connection.request("POST", "/v3/maintenance/status", "{}")
         response = connection.getresponse()
@@ -47,6 +54,16 @@ def leads_by_etcd_status(address):
     finally:
         connection.close()
     return status.get("leader") == status["header"]["member_id"]
+
+
+def make_certificates(program: str, folder: pathlib.Path) -> pathlib.Path:
+    """Creates the folder, with a CA and with certificates for the members and for a client."""
+    folder.mkdir()
+    output_of([program, "cert", "ca", "--dir", folder])
+    output_of([program, "cert", "issue", "client", "--dir", folder])
+    for i in MEMBERS:  # etcd also checks the address from which a member dials
+        output_of([program, "cert", "issue", f"n{i + 1}", "--host", IP, "--host", "127.0.0.1", "--dir", folder])
+    return folder
 
 
 def package_version(package):
@@ -67,6 +84,7 @@ class Cluster:
         self.addresses = free_addresses()  # for clients
         self.peers = free_addresses()  # for the other members
         self.members = MEMBERS  # quorumd and etcd also run with fewer
+        self.certificates = None  # from make_certificates(); quorumd and etcd then require them of clients and members
         self.processes = []
 
     @classmethod
@@ -142,14 +160,18 @@ class Quorumd(Cluster):
 
     def command(self, i, data):
         config = self.folder / f"n{i + 1}.yaml"
+        at = self.certificates
+        tls = {"cert": f"{at}/n{i + 1}.crt", "key": f"{at}/n{i + 1}.key", "ca": f"{at}/ca.crt",
+               "clients": "required", "client_certs": "required", "members": "required"}
         config.write_text(json.dumps({
+            **({"tls": tls} if at else {}),
             "node": {"name": f"n{i + 1}", "data_dir": str(data)},
             "cluster": {"name": "bench", "members": {f"n{j + 1}": self.peers[j] for j in self.members}},
             "listen": {"peer": self.peers[i], "client": self.addresses[i], "admin": f"n{i + 1}.sock"}}))  # a whole path may be too long
         return [self.program, "serve", "--config", config]
 
     def leads(self, i):
-        return leads_by_etcd_status(self.addresses[i])
+        return leads_by_etcd_status(self.addresses[i], self.certificates)
 
 
 class Etcd(Cluster):
@@ -162,14 +184,19 @@ class Etcd(Cluster):
         return real_etcd.version()
 
     def command(self, i, data):
-        client, peer = f"http://{self.addresses[i]}", f"http://{self.peers[i]}"
+        at = self.certificates
+        scheme = "https" if at else "http"
+        client, peer = f"{scheme}://{self.addresses[i]}", f"{scheme}://{self.peers[i]}"
+        tls = [f"--{side}{flag}" for side in ("", "peer-") for flag in (
+            f"cert-file={at}/n{i + 1}.crt", f"key-file={at}/n{i + 1}.key", f"trusted-ca-file={at}/ca.crt", "client-cert-auth")]
         return [real_etcd.PROGRAM, "--name", f"n{i + 1}", "--data-dir", data, "--logger", "zap", "--log-level", "error",
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                "--initial-cluster", ",".join(f"n{j + 1}=http://{self.peers[j]}" for j in self.members)]
+                "--initial-cluster", ",".join(f"n{j + 1}={scheme}://{self.peers[j]}" for j in self.members),
+                *(tls if at else [])]
 
     def leads(self, i):
-        return leads_by_etcd_status(self.addresses[i])
+        return leads_by_etcd_status(self.addresses[i], self.certificates)
 
 
 class ZooKeeper(Cluster):

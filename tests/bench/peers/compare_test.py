@@ -45,6 +45,14 @@ class Compare(unittest.TestCase):
                     self.assertGreater(tables["everyday"].number(column, load, way), 0)
         self.assertGreater(tables["everyday"].number("CPU, us", "300 updates", "floor"), 0)
 
+    def test_the_everyday_load_runs_with_tls_and_pods(self) -> None:
+        words = [sys.executable, pathlib.Path(__file__).with_name("everyday.py"), sys.argv[1], "--quick", "--tls", "--pods",
+                 "--updates=300", "--reads=300"]
+        table = parse_tables(subprocess.run(words, stdout=subprocess.PIPE, text=True, check=True).stdout)["everyday-tls-pods"]
+        for way in ("quorumd", "etcd"):
+            for load in ("300 updates", "300 reads"):
+                self.assertGreater(table.number("CPU, us", load, way), 0)
+
     @unittest.skipUnless(can_count(), "perf cannot count system calls")
     def test_the_floor_writes_and_sends_no_more_than_it_says(self) -> None:
         words = [sys.executable, pathlib.Path(__file__).with_name("everyday.py"), sys.argv[1], "--quick", "--without-etcd",

@@ -2,6 +2,7 @@
 // does one round for each line of its input. Each round prints one line of JSON.
 #include "tests/bench/peers/grpc_connection.hpp"
 #include "tests/bench/peers/kubernetes.hpp"
+#include "tests/bench/peers/objects.hpp"
 #include "tests/bench/peers/workload.hpp"
 
 #include <algorithm>
@@ -12,18 +13,20 @@
 namespace quorumd::peers {
 namespace {
 
-constexpr std::size_t value_bytes = 2048;
+constexpr std::size_t mean_pod_bytes = 10'000;
 constexpr std::size_t in_flight_max = 256;
 constexpr std::chrono::seconds compact_every{5};
 
 class api_servers {
  public:
-  api_servers(std::span<char*> addresses, std::size_t keys)
-      : revisions_(keys)
+  api_servers(std::span<char*> addresses, std::size_t keys, bool has_pods, const std::string& certificates)
+      : has_pods_(has_pods)
+      , revisions_(keys)
+      , versions_(keys)
       , order_(keys) {
-    for (const char* address : addresses) members_.emplace_back(parse_address(address));
+    for (const char* address : addresses) members_.emplace_back(parse_address(address), certificates);
     for (std::size_t i = 0; i < keys; ++i) order_[i] = i;
-    std::ranges::shuffle(order_, random_);
+    if (!has_pods_) shuffle(); // the pods of a workload are created together
   }
 
   /// Creates every key, and then begins a watch at each member.
@@ -33,6 +36,7 @@ class api_servers {
       update([] {});
     }
     await([this] { return in_flight_ == 0; });
+    if (has_pods_) shuffle();
     const pb::WatchRequest request = watch_of("/registry/", newest_ + 1);
     for (grpc_connection& member : members_)
       member.open_stream("/etcdserverpb.Watch/Watch", framed(request), [this](std::string_view m) { take_events(m); });
@@ -65,24 +69,24 @@ class api_servers {
   }
 
  private:
-  static std::string name_of(std::size_t key) {
+  void shuffle() { std::ranges::shuffle(order_, std::mt19937_64(1)); }
+
+  std::string name_of(std::size_t key) const {
+    if (has_pods_) return object_maker::pod_key(key);
     return "/registry/pods/namespace-" + std::to_string(key % 100) + "/pod-" + std::to_string(key);
   }
 
   /// Keys and members take turns, so two calls in flight never have the same key.
   std::pair<std::size_t, grpc_connection*> next() {
     ++in_flight_;
-    ++calls_;
-    return {order_[calls_ % order_.size()], &members_[calls_ % members_.size()]};
+    const std::size_t call = calls_++;
+    return {order_[call % order_.size()], &members_[call % members_.size()]};
   }
 
   void update(std::function<void()> done) {
     const auto [key, member] = next();
-    std::string value;
-    while (value.size() < value_bytes) {
-      const std::uint64_t dice = random_();
-      value.append(reinterpret_cast<const char*>(&dice), sizeof dice);
-    }
+    const std::uint32_t version = versions_[key]++;
+    const std::string& value = has_pods_ ? values_.pod(key, version) : values_.random(key, version);
     pb::TxnRequest txn;
     set_update(txn, name_of(key), revisions_[key], value);
     events_due_ += watches_;
@@ -127,7 +131,7 @@ class api_servers {
     if (response.canceled()) fail("a watch was cancelled: " + response.cancel_reason());
     watches_ += response.created() ? 1 : 0;
     for (const auto& event : response.events())
-      if (events_due_-- == 0 || event.prev_kv().value().size() != value_bytes) fail("an event is wrong");
+      if (events_due_-- == 0 || event.prev_kv().value().size() < object_maker::random_bytes) fail("an event is wrong");
   }
 
   bool turn(std::chrono::nanoseconds limit) {
@@ -144,10 +148,12 @@ class api_servers {
       if (!turn(reply_patience)) fail("the servers do not reply");
   }
 
+  const bool has_pods_;
   std::deque<grpc_connection> members_;
   std::vector<pollfd> sockets_;
-  std::mt19937_64 random_{1};
+  object_maker values_{mean_pod_bytes};
   std::vector<std::int64_t> revisions_; ///< by key; 0 before the key exists
+  std::vector<std::uint32_t> versions_;
   std::vector<std::size_t> order_;
   std::size_t calls_ = 0;
   std::size_t in_flight_ = 0;
@@ -164,12 +170,15 @@ class api_servers {
 
 int main(int argc, char** argv) {
   using namespace quorumd::peers;
-  if (argc < 3) {
-    std::fprintf(stderr, "usage: bench_everyday KEYS IP:PORT ...\n"
+  const std::string_view values = argc < 5 ? "" : argv[2];
+  if (values != "random" && values != "pods") {
+    std::fprintf(stderr, "usage: bench_everyday KEYS random|pods CERTIFICATES IP:PORT ...\n"
+                         "CERTIFICATES is a folder with ca.crt, client.crt and client.key, or empty for no TLS.\n"
                          "Each line of the input is 'updates RATE SECONDS' or 'reads RATE SECONDS'.\n");
     return 64;
   }
-  api_servers load({argv + 2, argv + argc}, static_cast<std::size_t>(parse_number("KEYS", argv[1], 1000, 1e7)));
+  api_servers load({argv + 4, argv + argc}, static_cast<std::size_t>(parse_number("KEYS", argv[1], 1000, 1e7)),
+                   values == "pods", argv[3]);
   load.fill();
   std::cout << "{}" << std::endl;
   std::string kind;

@@ -24,6 +24,7 @@ from tables import Median, figure, print_table
 LOADS = [("reads", 300), ("updates", 100), ("updates", 300), ("updates", 3000)]
 COUNTER = ["perf", "stat", "--field-separator=,", "--event=raw_syscalls:sys_enter"]
 RECORDER = ["perf", "record", "--no-buildid", "--mmap-pages=16M", "--event=raw_syscalls:sys_enter,raw_syscalls:sys_exit"]
+POD_KEYS = 10_000  # they have as many bytes as the usual keys
 FLOORS = {"floor": "serial", "floor, parallel syncs": "parallel"}
 
 
@@ -36,6 +37,11 @@ class Plan:
     loads: tuple[tuple[str, int], ...] = tuple(LOADS)
     lists_calls: bool = False
     measures_idle: bool = True
+    has_pods: bool = False  # instead of random values
+    uses_tls: bool = False
+
+    def table(self, name: str) -> str:
+        return name + "-tls" * self.uses_tls + "-pods" * self.has_pods
 
 
 @dataclasses.dataclass(frozen=True)
@@ -126,7 +132,8 @@ class Subject(Way):
         cleanup.callback(cluster.stop)
         cluster.start()
         cluster.leader()
-        super().__init__(name, [cluster.build / "tests/bench/peers/bench_everyday", str(plan.keys), *cluster.addresses], cleanup)
+        super().__init__(name, [cluster.build / "tests/bench/peers/bench_everyday", str(plan.keys), "pods" if plan.has_pods else "random",
+                                cluster.certificates or "", *cluster.addresses], cleanup)
         self.report()
         wait_until_idle(cluster.pids(), patience=10)
 
@@ -191,31 +198,36 @@ def compare(subjects: list, floors: list, plan: Plan) -> None:
             if plan.lists_calls:
                 calls += s.list_system_calls(load, plan.seconds)
         rows += [s.row(load) for s in ways]
-    print_table("everyday", "The everyday load", ["a second", "way", "CPU, us", "p50, ms", "p99, ms", "wake-ups", "system calls"],
+    keys = "pods of 10 KB on average" if plan.has_pods else "keys of 2 KiB"
+    print_table(plan.table("everyday"), "The everyday load", ["a second", "way", "CPU, us", "p50, ms", "p99, ms", "wake-ups", "system calls"],
                 rows,
-                f"Three members hold {plan.keys:,} keys of 2 KiB. Each has one client, which sends a third of the calls and "
+                f"Three members hold {plan.keys:,} {keys}. Each has one client, which sends a third of the calls and "
                 "watches all keys with their previous values. An update is a transaction that compares and puts. A "
                 "compaction follows every five seconds. Reads are linearizable. CPU, wake-ups and system calls are sums "
                 "over the members for one call, and CPU includes the kernel's threads. Each figure is the median of "
                 f"{plan.rounds} alternating rounds of {plan.seconds} s; system calls are counted in one further round."
+                + (" Clients and members use TLS, and show certificates." if plan.uses_tls else "")
                 + (" The floor is three processes of one thread that only write their logs as quorumd does, and send the "
                    "answer and three events. They need 6.7 messages if the leader syncs before it sends, and 9.7 if all "
                    "sync in parallel and acknowledge." if floors else "")
                 + "".join(f" Version: etcd {s.cluster.version()}." for s in subjects if isinstance(s.cluster, clusters.Etcd)))
     if calls:
-        print_table("system-calls", "System calls for one call of a client",
+        print_table(plan.table("system-calls"), "System calls for one call of a client",
                     ["a second", "way", "system call", "thread", "calls", "with an error"], calls,
                     "Sums over the members, from one further round. Rows below 0.01 are omitted.")
     if plan.measures_idle:
-        print_table("idle", "An idle member", ["way", "CPU, ms/s", "wake-ups/s"], measure_idle(subjects, plan),
+        print_table(plan.table("idle"), "An idle member", ["way", "CPU, ms/s", "wake-ups/s"], measure_idle(subjects, plan),
                     "The mean of the three members, with these keys and watches.")
 
 
 def plan_of(arguments: argparse.Namespace) -> Plan:
     plan = Plan(keys=1000, rounds=1, seconds=0.3, idle_seconds=0) if arguments.quick else Plan()
+    if arguments.pods:
+        plan = dataclasses.replace(plan, has_pods=True, keys=min(plan.keys, POD_KEYS))
     chosen = tuple((kind, rate) for kind in ("reads", "updates") for rate in sorted(set(getattr(arguments, kind))))
     return dataclasses.replace(plan, loads=chosen or plan.loads, measures_idle=not chosen, lists_calls=arguments.system_calls,
-                               rounds=arguments.rounds or plan.rounds, seconds=arguments.seconds or plan.seconds)
+                               rounds=arguments.rounds or plan.rounds, seconds=arguments.seconds or plan.seconds,
+                               uses_tls=arguments.tls)
 
 
 def main() -> None:
@@ -225,6 +237,8 @@ def main() -> None:
     parser.add_argument("--without-etcd", action="store_true")
     parser.add_argument("--quick", action="store_true", help="one short round, which only shows that everything runs")
     parser.add_argument("--without-floor", action="store_true")
+    parser.add_argument("--tls", action="store_true", help="clients and members use TLS with certificates; without the floor")
+    parser.add_argument("--pods", action="store_true", help="values like pods of 10 KB, instead of 2 KiB of random bytes; without the floor")
     for kind in ("updates", "reads"):
         parser.add_argument(f"--{kind}", metavar="RATE", type=positive(int), action="append", default=[],
                             help=f"{kind} a second, instead of the usual loads and the idle member; may be repeated")
@@ -244,8 +258,13 @@ def main() -> None:
             named[name or program] = clusters.Quorumd(arguments.build, folder / str(number), pathlib.Path(program).resolve())
         if not arguments.without_etcd:
             named["etcd"] = clusters.Etcd(arguments.build, folder / "etcd")
+        if plan.uses_tls:
+            certificates = clusters.make_certificates(named["quorumd"].program, folder / "tls")
+            for cluster in named.values():
+                cluster.certificates = certificates
         subjects = [Subject(name, cluster, plan, cleanup) for name, cluster in named.items()]
-        floors = [] if arguments.without_floor else [Floor(name, arguments.build, folder, cleanup) for name in FLOORS]
+        has_floor = not (arguments.without_floor or plan.uses_tls or plan.has_pods)
+        floors = [Floor(name, arguments.build, folder, cleanup) for name in FLOORS if has_floor]
         cleanup.callback(ignore_signals)
         compare(subjects, floors, plan)
 

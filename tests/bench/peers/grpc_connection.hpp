@@ -3,12 +3,14 @@
 
 #include "tests/bench/peers/big_endian.hpp"
 #include "tests/bench/peers/posix.hpp"
+#include "tests/bench/peers/tls_session.hpp"
 
 #include <google/protobuf/message_lite.h>
 #include <nghttp2/nghttp2.h>
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,8 +37,10 @@ class grpc_connection {
   using receiver = std::function<void(std::string_view message)>;
   using failure_handler = std::function<void(const std::string& why)>;
 
-  explicit grpc_connection(const sockaddr_in& server)
+  /// With a folder of certificates, the connection uses TLS.
+  explicit grpc_connection(const sockaddr_in& server, const std::string& certificates = {})
       : socket_(connect_to(server)) {
+    if (!certificates.empty()) tls_.emplace(socket_, certificates);
     nghttp2_session_callbacks* callbacks = nullptr;
     nghttp2_session_callbacks_new(&callbacks);
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
@@ -68,15 +72,18 @@ class grpc_connection {
   pollfd flush() {
     const std::uint8_t* bytes = nullptr;
     for (ssize_t size = 0; (size = nghttp2_session_mem_send(session_, &bytes)) > 0;)
-      output_ += text_of(bytes, static_cast<std::size_t>(size));
+      (tls_ ? unencrypted_ : output_) += text_of(bytes, static_cast<std::size_t>(size));
+    if (tls_) tls_->encrypt(unencrypted_, output_);
+    unencrypted_.clear();
     return send_some(socket_, output_);
   }
   /// Call it with the events that came.
   void receive(const pollfd& ready) {
     if ((ready.revents & ~POLLOUT) == 0) return;
     const std::string_view came = receive_some(socket_, buffer_);
-    if (nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(came.data()), came.size()) < 0)
-      fail("the server's HTTP/2 is invalid");
+    if (!tls_) return parse(came);
+    tls_->feed(came);
+    for (std::string_view plain; !(plain = tls_->decrypt(buffer_)).empty();) parse(plain);
   }
   /// Sends, waits at most that long, and receives.
   void turn(std::chrono::nanoseconds limit) {
@@ -96,6 +103,11 @@ class grpc_connection {
     std::string status_message{};
   };
 
+  void parse(std::string_view bytes) {
+    if (nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()) < 0)
+      fail("the server's HTTP/2 is invalid");
+  }
+
   void begin(const char* path, open_call c) {
     const auto header = [](std::string_view name, std::string_view value) {
       const auto bytes = [](std::string_view s) {
@@ -103,7 +115,7 @@ class grpc_connection {
       };
       return nghttp2_nv{bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
     };
-    const nghttp2_nv headers[] = {header(":method", "POST"), header(":scheme", "http"),
+    const nghttp2_nv headers[] = {header(":method", "POST"), header(":scheme", tls_ ? "https" : "http"),
                                   header(":path", path),     header(":authority", "bench"),
                                   header("te", "trailers"),  header("content-type", "application/grpc")};
     const nghttp2_data_provider body{.source = {}, .read_callback = read_request};
@@ -160,6 +172,8 @@ class grpc_connection {
   const int socket_;
   nghttp2_session* session_ = nullptr;
   std::map<std::int32_t, open_call> calls_;
+  std::optional<tls_session> tls_;
+  std::string unencrypted_;
   std::string output_;
   std::vector<char> buffer_ = std::vector<char>(std::size_t{256} << 10);
 };

@@ -82,6 +82,18 @@ def train_hotstuff(build: pathlib.Path) -> None:
             m.stop()
 
 
+def train_pods_with_tls(build: pathlib.Path, folder: pathlib.Path) -> None:
+    """The other loads have no TLS, and their values are not alike."""
+    with contextlib.ExitStack() as cleanup:
+        cluster = clusters.Quorumd(build, folder / "secure", build / "quorumd")
+        cluster.certificates = clusters.make_certificates(cluster.program, folder / "tls")
+        subject = everyday.Subject("quorumd", cluster, everyday.Plan(keys=5000, has_pods=True), cleanup)
+        for load in (("reads", 3000), ("updates", 300), ("updates", 1000)):
+            subject.send(load, 3)
+        subject.clients.kill()
+        shut_down(cluster)
+
+
 def train(build: pathlib.Path) -> None:
     for name in [name for name in os.environ if name.startswith("QUORUMD_")]:
         del os.environ[name]  # it is meant for the user's own cluster
@@ -104,6 +116,7 @@ def train(build: pathlib.Path) -> None:
         cluster.restart()
         cluster.leader()
         shut_down(cluster)
+        train_pods_with_tls(build, folder)
         train_hotstuff(build)
 
 

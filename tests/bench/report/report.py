@@ -55,7 +55,8 @@ def measure(build: pathlib.Path, runs: int) -> str:
     tables = [repeated(runs, build / "tests/bench/rpc/bench_rpc"),
               repeated(runs, sys.executable, "-B", HERE.parent / "growth.py"),
               repeated(runs, sys.executable, "-B", HERE.parent / "peers/limits.py", build),
-              output_of(sys.executable, "-B", HERE.parent / "peers/everyday.py", build), peers]
+              output_of(sys.executable, "-B", HERE.parent / "peers/everyday.py", build),
+              output_of(sys.executable, "-B", HERE.parent / "peers/everyday.py", build, "--tls", "--pods", "--updates=300"), peers]
     return "\n".join([f"{machine(build)} The run took {(time.monotonic() - began) / 60:.0f} minutes. {SPREAD} "
                       f"Runs of the benchmarks of bottlenecks, growth and RPC: {runs}.\n", *tables])
 
