@@ -4,7 +4,7 @@ FROM debian:bookworm-slim AS build
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
       clang-16 lld-16 cmake ninja-build libboost1.81-dev libboost-json1.81-dev libboost-program-options1.81-dev \
-      capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libabsl-dev libxxhash-dev libzstd-dev libssl-dev libsodium-dev \
+      capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libabsl-dev libxxhash-dev libzstd-dev liblz4-dev libssl-dev libsodium-dev \
       libprotobuf-dev protobuf-compiler libgoogle-perftools-dev libcrypt-dev libnghttp2-dev zlib1g-dev libminizip-dev libexpat1-dev pkgconf \
       libclang-rt-16-dev llvm-16 python3 doctest-dev libflatbuffers-dev flatbuffers-compiler \
       ccache google-perftools etcd-client tzdata iproute2 e2fsprogs dpkg-dev ca-certificates \

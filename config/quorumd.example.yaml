@@ -230,8 +230,8 @@ raft:
   # Maximum bytes of recent entries in memory, for followers and until they are applied. Older entries are
   # read from the log. (1MiB to 16GiB)
   # cache_bytes_max: 32MiB
-  # Compression of the snapshots that this node sends to other members. A member that does not know zstd gets
-  # them uncompressed. (none, zstd)
+  # Compression of the plain snapshots that this node sends to other members. A member that does not know zstd
+  # gets them uncompressed. (none, zstd)
   snapshot_compression: zstd
 
 # HotStuff, if cluster.protocol chooses it.
@@ -259,6 +259,10 @@ storage:
   # also slow down while the log's syncs take longer than usual. Both limits are lifted while disk space or
   # memory is short, and after the log has grown by three intervals between snapshots. (0B to 1TiB)
   snapshot_rate: 0B
+  # packed: snapshots and backups are compressed once every member supports that. plain, at any member: all
+  # members write the format of 0.7.0, so that you can go back to it. The memory limit then counts values at
+  # their full size. (packed, plain)
+  snapshot_format: packed
   # Number of entries before a snapshot that stay in the log. A follower that was away briefly then needs no
   # snapshot. (0 to 100000000)
   trailing_entries: 10000

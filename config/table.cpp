@@ -29,6 +29,7 @@ constexpr milliseconds seconds(std::int64_t n) {
 constexpr std::string_view level_words[]{"trace", "debug", "info", "warn", "error"};
 constexpr std::string_view log_format_words[]{"text", "json"};
 constexpr std::string_view compression_words[]{"none", "zstd"};
+constexpr std::string_view snapshot_format_words[]{"packed", "plain"};
 constexpr std::string_view timing_words[]{"fixed", "advise", "measured"};
 constexpr std::string_view timing_policy_words[]{"constant", "learned"};
 constexpr std::string_view protocol_words[]{"raft", "hotstuff"};
@@ -237,8 +238,8 @@ const key_spec key_specs[] = {
      "Maximum bytes of recent entries in memory, for followers and until they are applied. Older entries are read from "
      "the log"},
     {"raft.snapshot_compression", CHOICE(raft.snapshot_compression, "compression", compression_words),
-     "Compression of the snapshots that this node sends to other members. A member that does not know zstd gets them "
-     "uncompressed"},
+     "Compression of the plain snapshots that this node sends to other members. A member that does not know zstd gets "
+     "them uncompressed"},
 
     {"hotstuff.timeout", duration_value{AT(hotstuff.timeout), ms(50), seconds(10)},
      "A member gives up on a leader that has not committed a write for this long. Use the same on all members, and at "
@@ -259,6 +260,10 @@ const key_spec key_specs[] = {
      "Maximum bytes per second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots also "
      "slow down while the log's syncs take longer than usual. Both limits are lifted while disk space or memory is "
      "short, and after the log has grown by three intervals between snapshots"},
+    {"storage.snapshot_format", CHOICE(storage.snapshot_format, "format", snapshot_format_words),
+     "packed: snapshots and backups are compressed once every member supports that. plain, at any member: all members "
+     "write the format of 0.7.0, so that you can go back to it. The memory limit then counts values at their full "
+     "size"},
     {"storage.trailing_entries", count_value{AT(storage.trailing_entries), 0, 100'000'000},
      "Number of entries before a snapshot that stay in the log. A follower that was away briefly then needs no "
      "snapshot"},

@@ -51,6 +51,8 @@ inline constexpr std::uint64_t feature_links = 32768;
 inline constexpr std::uint64_t feature_keyspaces = 65536;
 /// A HotStuff member knows charters of level 9, and compares its clock with the others.
 inline constexpr std::uint64_t feature_charter_level_9 = 131072;
+/// Reads packed snapshots (storage::snapshot_info), and lets the members write them.
+inline constexpr std::uint64_t feature_packed_snapshots = 262144;
 
 /// A member, from the configuration, which must be equal on all nodes, or from the log.
 struct member {

@@ -13,7 +13,7 @@ compiler=${CXX:-clang++$llvm}
 
 packages=("clang$llvm" "lld$llvm" "libclang-rt$llvm-dev" "llvm$llvm" cmake ninja-build ccache "libboost$boost-dev"
   "libboost-json$boost-dev" "libboost-program-options$boost-dev" capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev
-  libfmt-dev doctest-dev libabsl-dev libxxhash-dev libzstd-dev libnghttp2-dev libssl-dev libsodium-dev libprotobuf-dev
+  libfmt-dev doctest-dev libabsl-dev libxxhash-dev libzstd-dev liblz4-dev libnghttp2-dev libssl-dev libsodium-dev libprotobuf-dev
   protobuf-compiler libcrypt-dev zlib1g-dev libgoogle-perftools-dev google-perftools etcd-client tzdata iproute2
   e2fsprogs pkgconf dpkg-dev libflatbuffers-dev flatbuffers-compiler libminizip-dev libexpat1-dev python3)
 test_packages=(age zstd curl openssl procps python3-cryptography python3-etcd3 python3-etcd3gw python3-jwt strace xfsprogs)

@@ -243,7 +243,7 @@ result<void> inspect_blocks(snapshot_reader& reader, const std::string& path, co
   const snapshot_info& info = reader.info();
   sink({inspected_kind::snapshot, path, 0, reader.bytes(),
         "snapshot of cluster " + hex64(info.cluster.value()) + " group " + text(info.group) + ", " +
-            describe(info.mark) +
+            describe(info.mark) + (info.is_packed ? ", packed" : "") +
             (info.created_unix_ms == 0 ? "" : ", created at " + coro::utc_text(info.created_unix_ms))});
   std::vector<std::byte> block;
   for (std::uint64_t n = 1;; ++n) {
@@ -259,7 +259,10 @@ result<void> inspect_blocks(snapshot_reader& reader, const std::string& path, co
       sink({inspected_kind::end, path, at, reader.bytes() - at, "whole: " + text(n - 1) + " blocks"});
       return {};
     }
-    sink({inspected_kind::block, path, at, block.size(), "block " + text(n) + ", " + text(block.size()) + " bytes"});
+    const std::uint64_t stored = reader.position() - at - snapshot_block_head_bytes;
+    sink({inspected_kind::block, path, at, stored,
+          "block " + text(n) + ", " + text(stored) + " bytes" +
+              (stored == block.size() ? "" : ", compressed from " + text(block.size()))});
   }
 }
 

@@ -40,9 +40,10 @@ struct snapshot_writer::state {
   std::vector<std::byte> buffer;
   std::uint64_t written = 0;
   std::uint64_t synced = 0; ///< bytes
-  snapshot_footer footer;
+  snapshot_encoder encoder;
   std::optional<error> failed;
   std::size_t sync_bytes = snapshot_sync_bytes;
+  std::size_t last_block_bytes = 0;
 
   void give_up() {
     if (!file) return;
@@ -84,9 +85,18 @@ result<std::unique_ptr<snapshot_writer>> snapshot_writer::create(file_system& fs
   std::string path = join(directory, snapshot_name(info.group, info.mark.index, info.mark.term, snapshot_unfinished));
   result<std::unique_ptr<storage::file>> f = fs.open(path, file_system::mode::truncate);
   if (!f) return f.error();
-  std::vector<std::byte> buffer = encode_snapshot_header(info);
-  auto s = std::unique_ptr<state>(new state{
-      fs, std::move(directory), std::move(info), std::move(path), std::move(*f), std::move(buffer), 0, 0, {}, {}});
+  std::vector<std::byte> buffer;
+  snapshot_encoder encoder(info, buffer);
+  auto s = std::unique_ptr<state>(new state{fs,
+                                            std::move(directory),
+                                            std::move(info),
+                                            std::move(path),
+                                            std::move(*f),
+                                            std::move(buffer),
+                                            0,
+                                            0,
+                                            std::move(encoder),
+                                            {}});
   return std::unique_ptr<snapshot_writer>(new snapshot_writer(std::move(s)));
 }
 
@@ -95,7 +105,9 @@ result<void> snapshot_writer::append(std::span<const std::byte> block) {
   state& s = *state_;
   if (s.failed) return *s.failed;
   QUORUMD_INVARIANT(s.file != nullptr, "a published snapshot never changes");
-  append_block(s.buffer, block, s.footer);
+  const std::size_t before = s.buffer.size();
+  s.encoder.add(block, s.buffer);
+  s.last_block_bytes = s.buffer.size() - before - snapshot_block_head_bytes;
   if (s.buffer.size() < snapshot_sync_bytes) return {};
   return s.flush();
 }
@@ -108,12 +120,14 @@ std::uint64_t snapshot_writer::written_bytes() const {
   return state_->written;
 }
 
+std::size_t snapshot_writer::last_block_bytes() const {
+  return state_->last_block_bytes;
+}
+
 result<snapshot_file> snapshot_writer::finish() {
   state& s = *state_;
   if (s.failed) return *s.failed;
-  s.footer.uses_tls = s.info.uses_tls;
-  const std::vector<std::byte> footer = encode(s.footer);
-  s.buffer.insert(s.buffer.end(), footer.begin(), footer.end());
+  s.encoder.finish(s.buffer);
   const result<void> flushed = s.flush();
   if (!flushed) return flushed.error();
   const result<void> synced = s.sync();
@@ -150,9 +164,11 @@ struct snapshot_reader::state {
   std::uint64_t size = 0;
   snapshot_info info;
   std::uint64_t first_block = 0;
-  std::uint64_t at = 0; ///< offset of the next block
-  snapshot_footer seen; ///< sums over the blocks read so far
-  bool ended = false;   ///< all blocks were read
+  std::uint64_t at = 0;         ///< offset of the next block
+  snapshot_footer seen;         ///< sums over the blocks read so far
+  bool ended = false;           ///< all blocks were read
+  std::int64_t saved_bytes = 0; ///< by the compression of those blocks
+  block_decompressor decompressor{};
 };
 
 snapshot_reader::snapshot_reader(std::unique_ptr<state> s)
@@ -170,6 +186,7 @@ result<std::optional<std::uint64_t>> end_of_snapshot(file& f, std::uint64_t size
     if (!got) return got.error();
     const std::optional<snapshot_footer> parsed = parse_snapshot_footer(footer);
     info.uses_tls = parsed && parsed->uses_tls;
+    info.plain_bytes = parsed && info.is_packed ? parsed->plain_bytes : 0;
     return parsed.has_value();
   };
   result<bool> plain = ends_at(size);
@@ -218,6 +235,7 @@ result<std::unique_ptr<snapshot_reader>> snapshot_reader::open(result<std::uniqu
     return error(error_code::version, path,
                  "the snapshot has format version " + std::to_string(parsed.version) + ", and this needs " +
                      std::to_string(version) +
+                     (version == snapshot_format_version ? " or " + std::to_string(packed_snapshot_version) : "") +
                      (parsed.version < version ? ": 'quorumd serve' upgrades the data directory when it starts"
                                                : ": use the version that wrote it"));
   if (parsed.state != parsed_snapshot_header::state::good) return damaged(path, 0, "the header is damaged");
@@ -244,7 +262,19 @@ std::uint64_t snapshot_reader::position() const {
   return state_->at;
 }
 
+std::uint64_t snapshot_reader::decompressed_position() const {
+  return state_->at + static_cast<std::uint64_t>(state_->saved_bytes);
+}
+
 result<bool> snapshot_reader::next(std::vector<std::byte>& block) {
+  const std::uint64_t at = position();
+  result<bool> more = next_stored(block);
+  if (more && *more && info().is_packed && !state_->decompressor.decompress(block))
+    return damaged(path(), at, "a block cannot be decompressed");
+  return more;
+}
+
+result<bool> snapshot_reader::next_stored(std::vector<std::byte>& block) {
   state& s = *state_;
   const std::string& path = s.file->path();
   std::byte head_bytes[snapshot_block_head_bytes];
@@ -271,6 +301,7 @@ result<bool> snapshot_reader::next(std::vector<std::byte>& block) {
   if (!got) return got.error();
   if (snapshot_block_crc(block) != head.crc) return damaged(path, s.at, "the checksum of a block is wrong");
   s.at += snapshot_block_head_bytes + head.bytes;
+  if (s.info.is_packed) s.saved_bytes += static_cast<std::int64_t>(decompressed_size(block)) - head.bytes;
   s.seen.blocks += 1;
   s.seen.bytes += head.bytes;
   s.seen.crc = crc32c(block, s.seen.crc);
@@ -280,6 +311,7 @@ result<bool> snapshot_reader::next(std::vector<std::byte>& block) {
 void snapshot_reader::rewind() {
   state_->at = state_->first_block;
   state_->seen = {};
+  state_->saved_bytes = 0;
   state_->ended = false;
 }
 
@@ -295,7 +327,7 @@ result<bool> snapshot_reader::check_on(std::size_t bytes_max) {
   std::vector<std::byte> block;
   const std::uint64_t until = position() + bytes_max;
   while (position() < until) {
-    result<bool> more = next(block);
+    result<bool> more = next_stored(block);
     if (!more || !*more) return more;
   }
   return true;

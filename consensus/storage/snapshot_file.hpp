@@ -36,6 +36,9 @@ struct snapshot_info {
   snapshot_mark mark;
   std::uint64_t created_unix_ms = 0;
   bool uses_tls = false; ///< its writer did. The footer has this, because the header has no spare bytes
+  /// Format 3: blocks are compressed, and the state's values may be packed. Versions before 0.8.0 cannot read it.
+  bool is_packed = false;
+  std::uint64_t plain_bytes = 0; ///< if it is packed: about the size that it would have otherwise. In the footer too
 
   friend bool operator==(const snapshot_info&, const snapshot_info&) = default;
 };
@@ -60,6 +63,8 @@ class snapshot_writer {
   void hurry();
   /// The size of the file so far.
   [[nodiscard]] std::uint64_t written_bytes() const;
+  /// The size of the last block in the file.
+  [[nodiscard]] std::size_t last_block_bytes() const;
   /// Writes the footer, syncs the file, renames it and syncs the directory. After that, the snapshot survives a crash.
   [[nodiscard]] result<snapshot_file> finish();
 
@@ -84,6 +89,8 @@ class snapshot_reader {
   [[nodiscard]] std::uint64_t bytes() const;
   /// The offset in the file where next() continues.
   [[nodiscard]] std::uint64_t position() const;
+  /// Like position(), as if no block were compressed. So it measures the work of reading them.
+  [[nodiscard]] std::uint64_t decompressed_position() const;
   /// Reads the whole file and checks every checksum and count. After that, next() starts at the first block.
   [[nodiscard]] result<void> verify();
   /// Lets next() start at the first block.
@@ -91,7 +98,9 @@ class snapshot_reader {
   /// Reads the next block. Returns false after the last one, when the footer's count and checksum are right too. A
   /// damaged or missing block returns `corrupt` with path and offset.
   [[nodiscard]] result<bool> next(std::vector<std::byte>& block);
-  /// Skips blocks until it has read about `bytes_max`, with the same checks as next(). Returns false after the last
+  /// Like next(), but leaves the block of a packed snapshot to a block_decompressor.
+  [[nodiscard]] result<bool> next_stored(std::vector<std::byte>& block);
+  /// Skips blocks until it has read about `bytes_max`, with the checks of next_stored(). Returns false after the last
   /// one.
   [[nodiscard]] result<bool> check_on(std::size_t bytes_max);
   /// Whether next() has returned every block, so the file is whole.

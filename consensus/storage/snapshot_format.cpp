@@ -4,7 +4,9 @@
 #include "consensus/types/hex.hpp"
 #include "consensus/types/little_endian.hpp"
 
+#include <algorithm>
 #include <charconv>
+#include <iterator>
 
 namespace quorumd::storage {
 namespace {
@@ -13,6 +15,7 @@ constexpr std::uint64_t snapshot_magic = 0x53646d75726f7571; // "quorumdS"
 constexpr std::uint32_t footer_magic = 0x444e4553;           // "SEND"
 constexpr std::size_t header_crc_at = 68;
 constexpr std::uint64_t uses_tls_flag = 1;
+constexpr unsigned flag_bits = 8; // plain_bytes has the others
 
 template <class T>
 T get(std::span<const std::byte> b, std::size_t at) {
@@ -34,7 +37,7 @@ std::vector<std::byte> encode_snapshot_header(const snapshot_info& info) {
   std::vector<std::byte> h(snapshot_header_bytes_min + 8 * (m.voters.size() + m.outgoing.size() + m.learners.size()));
   std::byte* p = h.data();
   store_le<std::uint64_t>(p, snapshot_magic);
-  store_le<std::uint32_t>(p + 8, snapshot_format_version);
+  store_le<std::uint32_t>(p + 8, info.is_packed ? packed_snapshot_version : snapshot_format_version);
   store_le<std::uint32_t>(p + 12, static_cast<std::uint32_t>(h.size()));
   store_le<std::uint64_t>(p + 16, info.cluster.value());
   store_le<std::uint64_t>(p + 24, info.group.value());
@@ -67,7 +70,8 @@ parsed_snapshot_header parse_snapshot_header(std::span<const std::byte> h, std::
   if (peek_snapshot_header_bytes(h) != h.size() || get<std::uint32_t>(h, header_crc_at) != header_crc(h)) return r;
   r.version = get<std::uint32_t>(h, 8);
   r.state = parsed_snapshot_header::state::other_version;
-  if (r.version != version) return r;
+  r.info.is_packed = version == snapshot_format_version && r.version == packed_snapshot_version;
+  if (r.version != version && !r.info.is_packed) return r;
   r.state = parsed_snapshot_header::state::damaged;
   r.info.cluster = cluster_id(get<std::uint64_t>(h, 16));
   r.info.group = group_id(get<std::uint64_t>(h, 24));
@@ -109,7 +113,7 @@ std::vector<std::byte> encode(const snapshot_footer& f) {
   store_le<std::uint64_t>(p + 16, f.bytes);
   store_le<std::uint32_t>(p + 24, f.crc);
   store_le<std::uint32_t>(p + 28, footer_magic);
-  store_le<std::uint64_t>(p + 32, f.uses_tls ? uses_tls_flag : 0);
+  store_le<std::uint64_t>(p + 32, f.plain_bytes << flag_bits | (f.uses_tls ? uses_tls_flag : 0));
   store_le<std::uint32_t>(p + 4, crc32c(std::span(b).subspan(8)));
   return b;
 }
@@ -119,7 +123,7 @@ std::optional<snapshot_footer> parse_snapshot_footer(std::span<const std::byte> 
       get<std::uint32_t>(b, 4) != crc32c(b.subspan(8)))
     return std::nullopt;
   return snapshot_footer{get<std::uint64_t>(b, 8), get<std::uint64_t>(b, 16), get<std::uint32_t>(b, 24),
-                         (get<std::uint64_t>(b, 32) & uses_tls_flag) != 0};
+                         (get<std::uint64_t>(b, 32) & uses_tls_flag) != 0, get<std::uint64_t>(b, 32) >> flag_bits};
 }
 
 std::string snapshot_name(group_id group, log_index index, quorumd::term term, std::string_view kind) {
@@ -139,14 +143,25 @@ std::optional<parsed_snapshot_name> parse_snapshot_name(std::string_view name, s
   return parsed;
 }
 
-void append_block(std::vector<std::byte>& out, std::span<const std::byte> block, snapshot_footer& footer) {
+snapshot_encoder::snapshot_encoder(const snapshot_info& info, std::vector<std::byte>& out)
+    : footer_{.uses_tls = info.uses_tls, .plain_bytes = info.is_packed ? info.plain_bytes : 0} {
+  if (info.is_packed) compressor_.emplace();
+  std::ranges::copy(encode_snapshot_header(info), std::back_inserter(out));
+}
+
+void snapshot_encoder::add(std::span<const std::byte> block, std::vector<std::byte>& out) {
+  if (compressor_) block = compressor_->compress(block);
   const std::size_t at = out.size();
   out.resize(at + snapshot_block_head_bytes);
   encode({static_cast<std::uint32_t>(block.size()), snapshot_block_crc(block)}, out.data() + at);
   out.insert(out.end(), block.begin(), block.end());
-  footer.blocks += 1;
-  footer.bytes += block.size();
-  footer.crc = crc32c(block, footer.crc);
+  footer_.blocks += 1;
+  footer_.bytes += block.size();
+  footer_.crc = crc32c(block, footer_.crc);
+}
+
+void snapshot_encoder::finish(std::vector<std::byte>& out) const {
+  std::ranges::copy(encode(footer_), std::back_inserter(out));
 }
 
 } // namespace quorumd::storage

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/storage/block_compression.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 
 #include <cstddef>
@@ -14,6 +15,7 @@
 namespace quorumd::storage {
 
 inline constexpr std::uint32_t snapshot_format_version = 2; ///< 1 has blocks without sections
+inline constexpr std::uint32_t packed_snapshot_version = 3; ///< see snapshot_info::is_packed
 inline constexpr std::size_t snapshot_header_bytes_min = 72;
 inline constexpr std::size_t snapshot_header_bytes_max = std::size_t{64} * 1024;
 inline constexpr std::size_t snapshot_block_head_bytes = 8;
@@ -28,6 +30,7 @@ struct parsed_snapshot_header {
   std::uint32_t version = 0;
   snapshot_info info;
 };
+/// Version 2 includes version 3.
 [[nodiscard]] parsed_snapshot_header parse_snapshot_header(std::span<const std::byte> header,
                                                            std::uint32_t version = snapshot_format_version);
 
@@ -42,14 +45,26 @@ void encode(const snapshot_block_head& h, std::byte* at);
 
 struct snapshot_footer {
   std::uint64_t blocks = 0;
-  std::uint64_t bytes = 0; ///< all blocks, without their headers
-  std::uint32_t crc = 0;   ///< checksum of all blocks, in order
-  bool uses_tls = false;   ///< see snapshot_info
+  std::uint64_t bytes = 0;       ///< all blocks, without their headers
+  std::uint32_t crc = 0;         ///< checksum of all blocks, in order
+  bool uses_tls = false;         ///< see snapshot_info
+  std::uint64_t plain_bytes = 0; ///< likewise
 };
 [[nodiscard]] std::vector<std::byte> encode(const snapshot_footer& f);
-/// Appends the block with its head, and counts it in the footer.
-void append_block(std::vector<std::byte>& out, std::span<const std::byte> block, snapshot_footer& footer);
 [[nodiscard]] std::optional<snapshot_footer> parse_snapshot_footer(std::span<const std::byte> bytes);
+
+/// Makes the bytes of a file. Each call appends to `out`.
+class snapshot_encoder {
+ public:
+  /// Appends the header.
+  snapshot_encoder(const snapshot_info& info, std::vector<std::byte>& out);
+  void add(std::span<const std::byte> block, std::vector<std::byte>& out);
+  void finish(std::vector<std::byte>& out) const;
+
+ private:
+  std::optional<block_compressor> compressor_;
+  snapshot_footer footer_;
+};
 
 /// A snapshot's file name is GROUP-INDEX-TERM, with 16 hexadecimal digits each, and one of these endings.
 inline constexpr std::string_view snapshot_published = ".snap";

@@ -24,16 +24,16 @@ group_state new_group(std::size_t number) {
 result<std::uint64_t> write_group(group_state& g, const byte_sink& to) {
   constexpr std::size_t block_bytes = std::size_t{256} * 1024;
   constexpr std::size_t buffer_bytes = std::size_t{16} * 1024 * 1024;
-  std::vector<std::byte> out = storage::encode_snapshot_header(g.info);
-  storage::snapshot_footer footer{.uses_tls = g.info.uses_tls};
+  std::vector<std::byte> out;
+  storage::snapshot_encoder file(node::with_format_of(g.state, g.info), out);
   node::group_blocks blocks(g.state);
   wire::byte_buffer block;
   std::uint64_t bytes = 0;
   while (!blocks.done()) {
     blocks.next(block, block_bytes);
-    if (!block.empty()) storage::append_block(out, block.bytes(), footer);
+    if (!block.empty()) file.add(block.bytes(), out);
     if (blocks.done())
-      std::ranges::copy(storage::encode(footer), std::back_inserter(out));
+      file.finish(out);
     else if (out.size() < buffer_bytes)
       continue;
     if (auto written = to(text_in(out)); !written) return written.error();

@@ -82,6 +82,9 @@ class etcd_pairs {
       if (auto read = kv::decode_snapshot_records(s.body, records_); !read) return read;
       add(records_);
       break;
+    case kv::snapshot_section::packed_records:
+      if (auto read = kv::decode_snapshot_packed_records(s.body, records_); !read) return read;
+      return add_packed();
     case kv::snapshot_section::members:
       origin_.set_members(s.body.data(), s.body.size());
       break;
@@ -89,8 +92,20 @@ class etcd_pairs {
       origin_.set_settings(s.body.data(), s.body.size());
       break;
     case kv::snapshot_section::ledger:
+    case kv::snapshot_section::packing:
     case kv::snapshot_section::session: // sessions and tokens end with their cluster
       break;
+    }
+    return {};
+  }
+
+  wire::decoded<void> add_packed() {
+    std::string buffer;
+    for (kv::record_view& r : records_) {
+      const std::optional<std::string_view> value = kv::whole_value(r, buffer);
+      if (!value) return wire::codec_error(wire::codec_errc::packing, "a packed value cannot be decoded");
+      r.value = *value;
+      add(r);
     }
     return {};
   }
@@ -158,7 +173,8 @@ class etcd_pairs {
 storage::result<std::unique_ptr<etcd_export>> etcd_export::begin(std::unique_ptr<storage::snapshot_reader> from,
                                                                  storage::file_system& files,
                                                                  const std::string& scratch_path, kv::keyspace_id of) {
-  auto begun = begin(from->info(), 2 * from->bytes(), files, scratch_path, of);
+  auto begun =
+      begin(from->info(), from->bytes() + std::max(from->bytes(), from->info().plain_bytes), files, scratch_path, of);
   if (!begun) return begun;
   (*begun)->source_ = from->path();
   (*begun)->from_ = std::move(from);
@@ -175,7 +191,8 @@ storage::result<std::unique_ptr<etcd_export>> etcd_export::begin(storage::snapsh
   if (*room < needed_bytes)
     return storage::error(storage::error_code::no_space, directory,
                           "a snapshot in etcd's format needs " + std::to_string(needed_bytes) +
-                              " free bytes here. Free some space, or use 'quorumd snapshot save'");
+                              " free bytes here. Free some space, or " +
+                              (of ? "let an administrator save the whole cluster" : "use 'quorumd snapshot save'"));
   auto scratch = files.open(scratch_path, storage::file_system::mode::truncate);
   if (!scratch) return scratch.error();
   if (auto nameless = files.remove(scratch_path); !nameless) return nameless.error();

@@ -43,7 +43,9 @@ struct item_size {
   std::size_t operator()(const account_item::user& u) const { return of(u.name, u.password); }
   std::size_t operator()(const account_item::role& r) const { return of(r.name); }
   std::size_t operator()(const account_item::grant& g) const { return of(g.role); }
-  std::size_t operator()(const account_item::permission& p) const { return of(p.role, p.key, p.range_end); }
+  std::size_t operator()(const account_item::permission& p) const {
+    return of(p.role, p.key, p.range_end) + of(p.key, p.range_end.empty() ? p.key : p.range_end); // with its bounds
+  }
   std::size_t operator()(const account_item::status&) const { return 0; }
   std::size_t operator()(const account_item::token&) const { return 0; }
 
@@ -60,6 +62,13 @@ account_item grant_item(std::string_view user, std::string_view role) {
 
 auto place_of(std::vector<account_item::permission>& all, std::string_view key, std::string_view range_end) {
   return std::find_if(all.begin(), all.end(), [&](const auto& p) { return p.key == key && p.range_end == range_end; });
+}
+
+/// The first key of a permission, and the first one after it.
+std::vector<std::string> bounds_of(const account_item& i) {
+  const auto* const p = std::get_if<account_item::permission>(&i.what);
+  if (p == nullptr) return {};
+  return {p->key, p->range_end.empty() ? p->key + '\0' : p->range_end};
 }
 
 } // namespace
@@ -401,11 +410,19 @@ void accounts::end_tokens() {
 void accounts::add(const account_item& i) {
   hash_ += hash_of_item(i);
   bytes_ += std::visit(item_size(), i.what);
+  for (std::string& bound : bounds_of(i)) bounds_.insert(std::move(bound));
 }
 
 void accounts::remove(const account_item& i) {
   hash_ -= hash_of_item(i);
   bytes_ -= std::visit(item_size(), i.what);
+  for (const std::string& bound : bounds_of(i)) bounds_.erase(bounds_.find(bound));
+}
+
+bool accounts::separates(std::string_view low, std::string_view high) const {
+  if (!enabled_) return false;
+  const auto next = bounds_.upper_bound(low);
+  return next != bounds_.end() && *next <= high;
 }
 
 std::uint64_t accounts::hash() const {

@@ -123,6 +123,8 @@ class accounts {
   /// The keys that the user may read, and write. For root they do not count: root may do everything.
   [[nodiscard]] const key_rights& reads_of(const user& u) const;
   [[nodiscard]] const key_rights& writes_of(const user& u) const;
+  /// Whether somebody may have a right to one of the keys, but not to the other. `low` is below `high`.
+  [[nodiscard]] bool separates(std::string_view low, std::string_view high) const;
   /// The token was used long enough ago for members to note later uses.
   [[nodiscard]] bool wants_note(std::string_view token, std::uint64_t now_ms) const;
 
@@ -185,6 +187,7 @@ class accounts {
   user_table users_;
   role_table roles_;
   token_table tokens_;
+  std::multiset<std::string, std::less<>> bounds_;       ///< the first key and the end of each permission
   absl::flat_hash_map<log_index, const user*> by_entry_; ///< the users; never iterated
   std::size_t items_ = 0;                                ///< users, roles, grants and permissions
   std::uint64_t hash_ = 0;                               ///< the sum over all items but the status

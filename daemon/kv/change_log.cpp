@@ -9,7 +9,7 @@ namespace quorumd::kv {
 
 superseded superseded::by(std::string_view key, const version& before, const version& next, std::uint64_t next_hash) {
   if (before.tombstone()) return {0, change_overhead};
-  const superseded replaced{before.hash(key), before.value().size() + version_overhead};
+  const superseded replaced{before.hash(key), before.size() + version_overhead};
   return next.tombstone() ? replaced + superseded{next_hash, key.size() + record_overhead} : replaced;
 }
 

@@ -83,10 +83,11 @@ sliced<bool> comparison::digest(const store& s, const range_request& r, revision
     const record* of = keys.next(s.exact(when));
     if (of == nullptr) co_return true;
     const version* v = of->at(when);
-    visits = 1 + (v == nullptr ? 0 : v->value().size() / bytes_a_visit);
+    visits = 1 + (v == nullptr ? 0 : v->size() / bytes_a_visit);
     if (v == nullptr) continue;
     ++done.count;
-    done.digest += static_cast<std::uint32_t>(hash_of(std::array{hash_of_text(of->key()), hash_of_text(v->value())}));
+    done.digest +=
+        static_cast<std::uint32_t>(hash_of(std::array{hash_of_text(of->key()), hash_of_text(value_view(*v))}));
   }
 }
 

@@ -24,7 +24,7 @@ std::span<const bool> each_change(const txn& t, std::span<const bool> decided, c
 }
 
 std::uint64_t copied_bytes(const record& r) {
-  return r.live() ? r.key().size() + r.newest().value().size() + record_overhead : 0;
+  return r.live() ? r.key().size() + r.newest().size() + record_overhead : 0;
 }
 
 } // namespace

@@ -70,7 +70,7 @@ class planned_changes {
     bool is_certain;
   };
 
-  static std::uint64_t size_of(std::string_view key, std::string_view value) {
+  static std::uint64_t size_of(std::string_view key, const value_view& value) {
     return key.size() + value.size() + record_overhead;
   }
 

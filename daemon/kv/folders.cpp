@@ -14,7 +14,14 @@ constexpr std::size_t sampled_versions_max = 255;
 /// As change_log counts the version when the next one replaces it.
 std::uint64_t replaced_bytes(const record& r, std::size_t i) {
   if (r[i].tombstone()) return change_overhead;
-  return r[i].value().size() + version_overhead + (r[i + 1].tombstone() ? r.key().size() + record_overhead : 0);
+  return r[i].size() + version_overhead + (r[i + 1].tombstone() ? r.key().size() + record_overhead : 0);
+}
+
+/// The users of a base each count an equal part of it.
+std::int64_t saved_bytes_of(const version& v) {
+  if (!v.has_shared_base()) return 0;
+  const std::size_t memory_bytes = delta_memory_bytes(v) + v.base().size() / v.uses().versions;
+  return static_cast<std::int64_t>(v.size()) - static_cast<std::int64_t>(memory_bytes);
 }
 
 /// Returns the number of versions that it has visited.
@@ -22,12 +29,21 @@ std::size_t add_usage(folder_usage& sum, const record& r, std::size_t first, std
   const std::size_t replaced = last - first;
   const std::size_t sampled = std::min(replaced, sampled_versions_max);
   std::uint64_t bytes = 0;
-  for (std::size_t n = 0; n != sampled; ++n) bytes += replaced_bytes(r, first + n * replaced / sampled);
-  if (sampled != 0) sum.history_bytes += bytes * replaced / sampled;
+  std::int64_t saved = 0;
+  for (std::size_t n = 0; n != sampled; ++n) {
+    const std::size_t i = first + n * replaced / sampled;
+    bytes += replaced_bytes(r, i);
+    saved += saved_bytes_of(r[i]);
+  }
+  if (sampled != 0) {
+    sum.history_bytes += bytes * replaced / sampled;
+    sum.saved_bytes += saved * static_cast<std::int64_t>(replaced) / static_cast<std::int64_t>(sampled);
+  }
+  sum.saved_bytes += saved_bytes_of(r[last]);
   sum.versions += replaced + (r[last].tombstone() ? 1 : 0);
   if (!r[last].tombstone()) {
     ++sum.keys;
-    sum.bytes += r.key().size() + r[last].value().size() + record_overhead;
+    sum.bytes += r.key().size() + r[last].size() + record_overhead;
   }
   return sampled;
 }

@@ -80,6 +80,7 @@ event history::event_of(const record& r, std::size_t version) const {
   event e;
   e.kv =
       v.tombstone() ? key_value_view{.key = r.key(), .value = {}, .mod_revision = v.mod, .lease = {}} : view_of(r, v);
+  if (v.is_packed()) e.kv.value = store_.packer_.value_of(v);
   e.sub = v.sub;
   if (version != 0 && v.mod > store_.retained() && !r[version - 1].tombstone()) e.prev = view_of(r, r[version - 1]);
   return e;

@@ -3,6 +3,7 @@
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/revision_times.hpp"
+#include "daemon/kv/value_view.hpp"
 
 #include <boost/assert/source_location.hpp>
 #include <boost/container/small_vector.hpp>
@@ -109,7 +110,7 @@ using result = boost::system::result<T, error>;
 /// or its end.
 struct key_value_view {
   std::string_view key;
-  std::string_view value;
+  value_view value;
   revision create_revision;  ///< the revision that created the key
   revision mod_revision;     ///< the revision that wrote this version
   std::uint64_t version = 0; ///< 1 at creation, plus 1 for each later put
@@ -153,6 +154,7 @@ struct folder_usage {
   std::uint64_t bytes = 0;
   std::uint64_t versions = 0; ///< earlier ones, and deletions
   std::uint64_t history_bytes = 0;
+  std::int64_t saved_bytes = 0; ///< packing makes both sizes together so much smaller in this member's memory
 };
 
 struct range_reply {

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -99,14 +98,13 @@ owned_reply::owned_reply(const reply& r)
   each_item(r, operations, [&](const key_value_view& k) { bytes += k.key.size() + k.value.size(); });
   bytes_ = std::make_unique<char[]>(bytes);
   char* at = bytes_.get();
-  const auto own = [&](std::string_view& text) {
-    if (!text.empty()) std::memcpy(at, text.data(), text.size());
-    text = {at, text.size()};
-    at += text.size();
+  const auto own = [&](const value_view& text) {
+    text.copy_to(at);
+    return std::string_view(std::exchange(at, at + text.size()), text.size());
   };
   each_item(reply_, operations, [&](key_value_view& k) {
-    own(k.key);
-    own(k.value);
+    k.key = own(k.key);
+    k.value = own(k.value);
   });
 }
 

@@ -20,17 +20,25 @@ bool ends_slice(const record& r, const version& v, std::size_t bytes, std::size_
   return v.hash(r.key()) % std::max<std::size_t>(bytes_between, 1) < bytes;
 }
 
-record_view view_of_record(const record& r, const version& v) {
-  return {.key = r.key(),
-          .value = v.value(),
-          .create_revision = v.create(),
-          .mod_revision = v.mod,
-          .sub = v.sub,
-          .version = v.number(),
-          .lease = v.lease()};
+version_parts parts_of(const record_view& r, std::string_view value) {
+  return {.value = value,
+          .create = r.create_revision,
+          .mod = r.mod_revision,
+          .sub = r.sub,
+          .number = r.version,
+          .lease = r.lease};
 }
 
 } // namespace
+
+std::optional<std::string_view> whole_value(const record_view& r, std::string& buffer) {
+  if (r.base.empty()) return r.value;
+  const std::size_t bytes = size_after_delta(r.base, r.value);
+  if (!may_use_base(bytes, r.base.size())) return std::nullopt;
+  if (buffer.size() < bytes) buffer.resize(bytes);
+  if (!apply_delta(r.base, r.value, {buffer.data(), bytes})) return std::nullopt;
+  return std::string_view(buffer.data(), bytes);
+}
 
 snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope, spared_meter* meter)
     : store_(s)
@@ -46,6 +54,7 @@ snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope, spared_meter* m
               .is_lenient = scope == snapshot_scope::comparable || s.is_lenient_,
               .timelines = s.timelines_.all(),
               .times = scope == snapshot_scope::comparable ? std::vector<time_span>() : s.times_.all()}
+    , savings_(scope == snapshot_scope::packed ? std::optional(s.savings()) : std::nullopt)
     , sessions_(s.sessions_.capture())
     , leases_(s.leases_, s.applied_)
     , accounts_(s.accounts_.capture())
@@ -79,6 +88,29 @@ struct snapshot_cursor::slice_state {
   [[nodiscard]] bool is_full() const { return ended || (visited_bytes != 0 && visited_bytes >= bytes_max); }
 };
 
+/// A packed value is checked, so that damage in memory never replaces the last good snapshot. It counts for an eighth
+/// of its size besides its delta. That bounds the time of these checks, and the bases that a slice must carry.
+std::size_t snapshot_cursor::yield(const record& r, const version& v) {
+  record_view& made = slice_.emplace_back(record_view{.key = r.key(),
+                                                      .value = v.stored(),
+                                                      .create_revision = v.create(),
+                                                      .mod_revision = v.mod,
+                                                      .sub = v.sub,
+                                                      .version = v.number(),
+                                                      .lease = v.lease()});
+  const std::size_t fixed_bytes = visit_bytes + r.key().size();
+  if (!v.has_shared_base()) return fixed_bytes + v.size();
+  value_view whole(v);
+  QUORUMD_INVARIANT(version_hash(r.key(), v.parts(whole)) == v.hash(r.key()), "a packed value has its hash");
+  if (!savings_) {
+    made.value = decoded_.emplace_back(std::move(whole));
+    return fixed_bytes + v.size();
+  }
+  made.value = v.delta();
+  made.base = v.base().stored();
+  return fixed_bytes + v.delta().size() + v.size() / 8;
+}
+
 /// Adds the record's remaining versions to the slice. False: the slice ends before the last of them.
 bool snapshot_cursor::yield(const record& r, slice_state& s) {
   if (std::exchange(s.key, r.key()) != r.key()) after_ = {};
@@ -90,9 +122,9 @@ bool snapshot_cursor::yield(const record& r, slice_state& s) {
     if (s.is_full()) return false;
     if (i + prefetched_versions < last) r[i + prefetched_versions].prefetch();
     r[i].prefetch_value(); // for the encoder
-    slice_.push_back(view_of_record(r, r[i]));
+
     after_ = r[i].mod;
-    const std::size_t bytes = visit_bytes + r.key().size() + r[i].value().size();
+    const std::size_t bytes = yield(r, r[i]);
     s.visited_bytes += bytes;
     s.yielded_bytes += bytes;
     s.ended = s.yielded_bytes >= s.bytes_max / 8 && ends_slice(r, r[i], bytes, s.bytes_max / 4);
@@ -108,6 +140,7 @@ bool snapshot_cursor::yield(const record& r, slice_state& s) {
 /// Merges the spared versions with the store's. Those of a key are older than the store's versions of that key.
 std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
   slice_.clear();
+  decoded_.clear();
   visits_ = 0;
   if (done_) return slice_;
   spared_.drop_below(key_);
@@ -131,15 +164,13 @@ std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
 
 prepared_record::prepared_record(const record_view& r)
     : view(r) {
-  if (r.value.size() > version::value_bytes_max) return;
-  const version_parts parts{.value = r.value,
-                            .create = r.create_revision,
-                            .mod = r.mod_revision,
-                            .sub = r.sub,
-                            .number = r.version,
-                            .lease = r.lease};
+  thread_local std::string buffer;
+  const std::optional<std::string_view> value = whole_value(r, buffer);
+  is_valid = value && value->size() <= version::value_bytes_max;
+  if (!is_valid) return;
+  const version_parts parts = parts_of(r, *value);
   hash = version_hash(r.key, parts);
-  made = version::make(parts, hash);
+  if (r.base.empty()) made = version::make(parts, hash);
 }
 
 store_builder::store_builder(const options& o, const snapshot_header& header, const restoration& how)
@@ -176,8 +207,8 @@ bool store_builder::follows(const version& before, const record_view& r) const {
 /// Whether the record is valid by itself.
 bool store_builder::sound(const record_view& r) const {
   if (r.key.empty() || r.mod_revision.value() < 2 || r.mod_revision > header_.current) return false;
-  if (r.value.size() > version::value_bytes_max) return false;
-  if (r.tombstone()) return r.value.empty() && !r.create_revision && !r.lease;
+
+  if (r.tombstone()) return r.value.empty() && r.base.empty() && !r.create_revision && !r.lease;
   if (r.create_revision.value() < 2 || r.create_revision > r.mod_revision) return false;
   return (r.version == 1) == (r.create_revision == r.mod_revision) &&
          r.version - 1 <= r.mod_revision - r.create_revision;
@@ -197,7 +228,7 @@ result<void> store_builder::add(const lease_record& l) {
 
 result<void> store_builder::add(prepared_record p) {
   const record_view& r = p.view;
-  if (!sound(r)) return error(errc::snapshot_record);
+  if (!p.is_valid || !sound(r)) return error(errc::snapshot_record);
   if (how_.as_of && r.mod_revision > how_.as_of) return {};
   const bool same_key = last_ != nullptr && last_->key() == r.key;
   if (same_key && r.mod_revision <= last_->newest().mod) return error(errc::snapshot_order);
@@ -208,11 +239,25 @@ result<void> store_builder::add(prepared_record p) {
     open_record(r.key);
   }
   if (r.mod_revision > header_.compacted || !r.tombstone()) store_->now_.versions_hash += p.hash;
-  store_->held_bytes_ += r.value.size();
-  if (r.mod_revision >= header_.compacted) note_change(*p.made, p.hash);
+  version::owner made = version_of(p);
+  store_->held_bytes_ += made->size();
+  store_->meter_.add(*made);
+  if (r.mod_revision >= header_.compacted) note_change(*made, p.hash);
   if (how_.outline && same_key) last_->pop_newest();
-  last_->push(std::move(p.made));
+  last_->push(std::move(made));
   return {};
+}
+
+/// An outline drops its versions at once, so they share nothing.
+version::owner store_builder::version_of(prepared_record& p) {
+  const version_parts parts = parts_of(p.view, p.view.value);
+  if (!p.view.base.empty()) {
+    store_->packer_.note_shared_base();
+    return how_.outline ? base_table().make(parts, p.hash, p.view.base) : bases_.make(parts, p.hash, p.view.base);
+  }
+  if (savings_ || how_.outline || !is_packable(parts.value.size())) return std::move(p.made);
+  p.made.reset(); // first, so that it leaves no gap in the heap
+  return store_->make_version(*last_, parts, p.hash, place_);
 }
 
 void store_builder::open_record(std::string_view key) {
@@ -245,7 +290,8 @@ result<void> store_builder::close_record() {
     ++store_->now_.attached;
   }
   ++store_->now_.keys;
-  store_->now_.bytes += last_->key().size() + last_->newest().value().size();
+  store_->now_.bytes += last_->key().size() + last_->newest().size();
+  store_->meter_.begin_life(last_->newest());
   if (omitted_) return {};
   store_->tree_.became_live(place_);
   store_->copies_.note(*last_, store_->tree_);
@@ -275,6 +321,8 @@ result<std::unique_ptr<store>> store_builder::finish() {
   (void)finish_some(SIZE_MAX);
   if (header_.compacted && lacks_floor_changes_) store_->history_from_ = header_.compacted.next();
   store_->changed_ = store_->now_;
+  store_->packer_.forget_fresh();
+  if (how_.outline) store_->meter_.assume(savings_.value_or(packing_savings()));
   if (how_.without_sessions) {
     store_->sessions_ = {};
     store_->accounts_.end_tokens();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/kv/base_table.hpp"
 #include "daemon/kv/change_sorter.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/spared_versions.hpp"
@@ -7,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <span>
@@ -46,13 +48,19 @@ struct record_view {
   std::uint32_t sub = 0; ///< the place of the change within its revision, from 0
   std::uint64_t version = 0;
   lease_id lease;
+  std::string_view base{}; ///< if it is not empty, `value` is a delta against it (value_delta.hpp)
 
   [[nodiscard]] bool tombstone() const { return version == 0; }
   friend bool operator==(const record_view&, const record_view&) = default;
 };
 
+/// The record's whole value, which is in `buffer` if it was packed. Empty if the delta is malformed.
+[[nodiscard]] std::optional<std::string_view> whole_value(const record_view& r, std::string& buffer);
+
 enum class snapshot_scope : std::uint8_t {
   all,
+  /// Like `all`, but packed values stay packed. A store that is built from them takes no more memory than this one.
+  packed,
   /// Omits the parts that depend on a member's version or past, so that members can compare their snapshots.
   comparable,
 };
@@ -68,6 +76,8 @@ class snapshot_cursor {
   ~snapshot_cursor();
 
   [[nodiscard]] const snapshot_header& header() const { return header_; }
+  /// store::savings() at the time of the snapshot; empty unless its scope is `packed`.
+  [[nodiscard]] const std::optional<packing_savings>& savings() const { return savings_; }
   /// The clients' sessions at the time of the snapshot.
   [[nodiscard]] const std::vector<std::shared_ptr<const session_record>>& sessions() const { return sessions_; }
   /// The leases at the time of the snapshot. Read them before the records, because builders need them first.
@@ -94,10 +104,13 @@ class snapshot_cursor {
   /// The store calls this before it frees the record's oldest version.
   void spare_oldest(const record& r);
   [[nodiscard]] bool yield(const record& r, slice_state& s);
+  /// Adds the version to the slice, and returns the bytes for which it counts there.
+  [[nodiscard]] std::size_t yield(const record& r, const version& v);
   [[nodiscard]] std::size_t first_version(const record& r) const;
 
   store& store_;
   snapshot_header header_;
+  const std::optional<packing_savings> savings_;
   std::vector<std::shared_ptr<const session_record>> sessions_;
   lease_capture leases_;
   std::vector<account_item> accounts_;
@@ -106,6 +119,7 @@ class snapshot_cursor {
   bool done_ = false;
   std::size_t visits_ = 0;
   std::vector<record_view> slice_;
+  std::deque<value_view> decoded_; ///< values of the slice
   spared_versions spared_;
 };
 
@@ -128,7 +142,8 @@ struct prepared_record {
 
   record_view view;
   std::uint64_t hash = 0;
-  version::owner made; ///< null if the value is too large
+  version::owner made;   ///< null if the record is packed, or invalid
+  bool is_valid = false; ///< its value is not too large, and can be decoded
 };
 
 /// Builds a store from a snapshot's header, leases and records, in the order in which a cursor yields them. The input
@@ -141,6 +156,8 @@ class store_builder {
 
   /// At most once, before finish().
   void add(const kv::settings& s) { store_->settings_ = s; }
+  /// The records are packed as in the store that had these savings. Without this call, the builder packs them itself.
+  void add(const packing_savings& s) { savings_ = s; }
   [[nodiscard]] result<void> add(session_record s);
   [[nodiscard]] result<void> add(account_item i);
   /// Add all leases before the first record.
@@ -159,6 +176,7 @@ class store_builder {
   [[nodiscard]] bool opens(const record_view& r) const;
   [[nodiscard]] bool follows(const version& before, const record_view& r) const;
   void open_record(std::string_view key);
+  [[nodiscard]] version::owner version_of(prepared_record& p);
   void note_change(const version& v, std::uint64_t hash);
   [[nodiscard]] result<void> close_record();
 
@@ -169,6 +187,8 @@ class store_builder {
   record::owner omitted_;    ///< owns last_ if the outline omits that key
   key_tree::iterator place_; ///< the position of last_
   change_sorter changes_;
+  std::optional<packing_savings> savings_;
+  base_table bases_;
   std::optional<key_tree::iterator> unindexed_; ///< the first record that the index lacks
   std::uint32_t floor_changes_ = 0;             ///< how many changes of the compacted revision the store has
   bool lacks_floor_changes_ = header_.lacks_floor_deletions;

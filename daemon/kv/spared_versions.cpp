@@ -1,6 +1,7 @@
 #include "daemon/kv/spared_versions.hpp"
 
 #include "daemon/kv/change_log.hpp"
+#include "daemon/kv/packing_meter.hpp"
 
 #include <utility>
 
@@ -8,8 +9,10 @@ namespace quorumd::kv {
 
 namespace {
 
+/// A base counts with its only user.
 std::uint64_t spared_bytes_of(std::string_view key, const version& v) {
-  return key.size() + v.value().size() + record_overhead;
+  const bool has_base_alone = !v.is_packed() || v.uses().versions == 1;
+  return key.size() + delta_memory_bytes(v) + (has_base_alone ? v.base().size() : 0) + record_overhead;
 }
 
 } // namespace
@@ -21,15 +24,18 @@ void spared_versions::add(std::string_view key, const version& v) {
     const std::string_view own_key = made->key();
     at = records_.emplace(own_key, std::move(made)).first;
   }
-  at->second->push(version::make(v.parts(), v.hash(key)));
-  resize(bytes_ + spared_bytes_of(key, v));
+  at->second->push(v.has_shared_base() ? bases_.make(v.parts(v.delta()), v.hash(key), v.base().stored())
+                                       : version::make(v.parts(v.stored()), v.hash(key)));
+  resize(bytes_ + spared_bytes_of(key, at->second->newest()));
 }
 
 void spared_versions::drop_below(std::string_view key) {
   std::uint64_t left = bytes_;
   for (auto at = records_.begin(); at != records_.end() && at->first < key; at = records_.erase(at)) {
-    const record& r = *at->second;
-    for (std::size_t i = 0; i != r.size(); ++i) left -= spared_bytes_of(r.key(), r[i]);
+    for (record& r = *at->second; r.size() != 0; r.pop_newest()) {
+      left -= spared_bytes_of(r.key(), r.newest());
+      bases_.forget(r.newest());
+    }
   }
   resize(left);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/kv/base_table.hpp"
 #include "daemon/kv/record.hpp"
 
 #include <absl/container/btree_map.h>
@@ -39,6 +40,7 @@ class spared_versions {
 
   spared_meter* const meter_;
   records records_;
+  base_table bases_;
   std::uint64_t bytes_ = 0;
 };
 

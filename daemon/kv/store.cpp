@@ -37,6 +37,7 @@ void store::begin(log_index index, const command& c, bool answered, const sessio
   beginning_ = index;
   call_ = call;
   leases_.tidy();
+  packer_.forget_fresh();
   outcome_.reset();
   if (state_) state_->visits = 0;
   asker_ = {};
@@ -297,7 +298,8 @@ put_reply store::run(const put& p, change& c) {
   const version& before = r.newest();
   put_reply done;
   if (p.prev_kv && !before.tombstone()) done.prev = view_of(r, before);
-  const version_parts next{.value = p.ignore_value ? before.value() : p.value,
+  const value_view value = p.ignore_value ? value_view(before) : value_view(p.value);
+  const version_parts next{.value = value,
                            .create = before.tombstone() ? c.main : before.create(),
                            .number = before.number() + 1,
                            .lease = p.ignore_lease ? before.lease() : p.lease};
@@ -307,6 +309,7 @@ put_reply store::run(const put& p, change& c) {
 
 bool store::run(const put& p, put_reply& done, run_state& s) {
   done = run(p, *s.making);
+  s.work.charge(changes_.of(changes_.size() - 1).newest().size());
   if (!done.prev || s.room.take(item_bytes(*done.prev))) return true;
   s.failed = errc::reply_too_large;
   return false;
@@ -351,14 +354,23 @@ store::placed store::record_of(std::string_view key) {
   return {made, tree_.insert(*made)};
 }
 
+version::owner store::make_version(const record& r, const version_parts& parts, std::uint64_t hash,
+                                   std::optional<key_tree::iterator> at) {
+  if (!is_packable(parts.value.size())) return version::make(parts, hash);
+  return packer_.make(parts, hash, {.tree = tree_, .of = r, .at = at, .rights = accounts_});
+}
+
 void store::write(record& r, version_parts parts, change& c, std::optional<key_tree::iterator> at) {
   const version& before = r.newest();
   parts.mod = c.main;
   parts.sub = c.subs++;
   const std::uint64_t hash = version_hash(r.key(), parts);
-  version::owner next = version::make(parts, hash);
+  version::owner next = make_version(r, parts, hash, at);
   changed_.versions_hash += hash;
   held_bytes_ += parts.value.size();
+  meter_.add(*next);
+  meter_.end_life(before);
+  meter_.begin_life(*next);
   const bool was_live = !before.tombstone();
   const bool lives = !next->tombstone();
   const lease_id from = before.lease();
@@ -366,7 +378,7 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
   changes_.push_back(parts.mod, r, superseded::by(r.key(), before, *next, hash), hash);
   if (was_live) {
     --changed_.keys;
-    changed_.bytes -= r.key().size() + before.value().size();
+    changed_.bytes -= r.key().size() + before.size();
   }
   if (lives) {
     ++changed_.keys;
@@ -433,7 +445,7 @@ void store::free_superseded(record& r, revision at) {
   if (r[0].mod == at) return;
   QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < at && r[1].mod == at, "a change follows what it superseded");
   for (snapshot_cursor* const c : cursors_) c->spare_oldest(r);
-  held_bytes_ -= r[0].value().size();
+  release(r[0]);
   r.pop_oldest();
 }
 
@@ -451,8 +463,9 @@ void store::discard_value(std::string_view key) {
   record* const r = index_.find(key);
   if (r == nullptr || r->size() != 1) return;
   for (snapshot_cursor* const c : cursors_) c->spare_oldest(*r);
-  version_parts parts = r->newest().parts();
-  held_bytes_ -= std::exchange(parts.value, {}).size();
+  const version_parts parts = r->newest().parts({});
+  meter_.end_life(r->newest());
+  release(r->newest());
   r->pop_newest();
   r->push(version::make(parts, 0));
 }
@@ -474,6 +487,19 @@ std::optional<revision> store::due_compaction(bool counts_revisions, std::uint64
   const std::uint64_t most = std::min(settings_->history_bytes_max, bytes_max);
   if (history_bytes() > most) due = std::max(due, history(*this).compaction_to(most - most / 10));
   return due == compacted_ ? std::nullopt : std::optional(due);
+}
+
+/// The meter also counts compacted versions that are still held. So it is scaled to the history that can be read.
+packing_savings store::savings() const {
+  const std::uint64_t held_history = held_bytes_ - std::min(held_bytes_, now_.bytes);
+  const std::uint64_t history = history_bytes();
+  std::int64_t saved = meter_.held_bytes() - meter_.live_bytes();
+  if (saved != 0 && held_history > history)
+    saved = static_cast<std::int64_t>(static_cast<double>(saved) * static_cast<double>(history) /
+                                      static_cast<double>(held_history));
+  // The meter is ahead of both figures while a command is half applied.
+  return {.live_bytes = std::min(meter_.live_bytes(), static_cast<std::int64_t>(now_.bytes)),
+          .history_bytes = std::min(saved, static_cast<std::int64_t>(history))};
 }
 
 std::uint64_t store::content_hash() const {
@@ -507,7 +533,7 @@ std::uint64_t store::recompute_content_hash() const {
   std::uint64_t sum = 0;
   for (key_tree::iterator r = tree_.begin(); r != tree_.end(); ++r)
     for (std::size_t i = r->first_readable(compacted_), n = r->up_to(current_); i < n; ++i)
-      sum += version_hash(r->key(), (*r)[i].parts());
+      sum += version_hash(r->key(), (*r)[i].parts(value_view((*r)[i])));
   return content_hash(sum, sessions_.recompute_hash(), leases_.recompute_hash(), accounts_.recompute_hash());
 }
 

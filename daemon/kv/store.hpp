@@ -9,11 +9,13 @@
 #include "daemon/kv/key_index.hpp"
 #include "daemon/kv/key_tree.hpp"
 #include "daemon/kv/leases.hpp"
+#include "daemon/kv/packing_meter.hpp"
 #include "daemon/kv/paging.hpp"
 #include "daemon/kv/prefetch.hpp"
 #include "daemon/kv/record.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/sessions.hpp"
+#include "daemon/kv/value_packer.hpp"
 #include "daemon/kv/work.hpp"
 
 #include <boost/container/small_vector.hpp>
@@ -129,16 +131,20 @@ class store {
   [[nodiscard]] std::uint64_t keys() const { return now_.keys; }
   /// The size of the existing keys and their values.
   [[nodiscard]] std::uint64_t bytes() const { return now_.bytes; }
-  /// The approximate memory of everything that can be read, including history.
+  /// The size of everything that can be read, including history. It is about the memory that it takes without packing.
   [[nodiscard]] std::uint64_t stored_bytes() const {
     return now_.bytes + now_.keys * record_overhead + now_.attached * attachment_overhead +
            leases_.size() * lease_overhead + history_bytes();
   }
   /// The part of stored_bytes() that only reads below current() can find.
   [[nodiscard]] std::uint64_t history_bytes() const { return left_behind().bytes - forgotten_sum_.bytes; }
-  /// The size of the keys and values in memory, including history and what physical compaction has yet to free. Unlike
-  /// all other figures here, it differs between nodes at the same applied index.
-  [[nodiscard]] std::uint64_t held_bytes() const { return held_bytes_; }
+  /// The memory of the keys and values, including history and what physical compaction has yet to free. It differs
+  /// between nodes at the same applied index, like the next two figures and no others.
+  [[nodiscard]] std::uint64_t held_bytes() const { return less_saved(held_bytes_, meter_.held_bytes()); }
+  /// How much less memory than stored_bytes() and history_bytes() say the store takes.
+  [[nodiscard]] packing_savings savings() const;
+  /// stored_bytes() without the savings.
+  [[nodiscard]] std::uint64_t memory_bytes() const { return less_saved(stored_bytes(), savings().all_bytes()); }
   [[nodiscard]] const operation_counts& operations() const { return operations_; }
 
   /// A hash of everything that can be read: the versions that reads from compacted() on can find, the tombstones above
@@ -340,6 +346,14 @@ class store {
   void start_change();
   /// Gives the record its next version and updates all sums. `at` is its position in the tree, if known.
   void write(record& r, version_parts parts, change& c, std::optional<key_tree::iterator> at = {});
+  /// The record's next version, packed if that pays.
+  [[nodiscard]] version::owner make_version(const record& r, const version_parts& parts, std::uint64_t hash,
+                                            std::optional<key_tree::iterator> at);
+  /// The version leaves the store, and is destroyed next.
+  void release(const version& v) {
+    held_bytes_ -= v.size();
+    meter_.remove(v);
+  }
   void complete(const change& c);
   [[nodiscard]] std::uint64_t content_hash(std::uint64_t versions, std::uint64_t sessions, std::uint64_t leases,
                                            std::uint64_t accounts) const;
@@ -386,9 +400,11 @@ class store {
   kv::copies copies_;
   kv::timelines timelines_;
   revision_times times_;
-  totals now_;     ///< at current_
-  totals changed_; ///< including the revision that is being made
-  std::uint64_t held_bytes_ = 0;
+  totals now_;                   ///< at current_
+  totals changed_;               ///< including the revision that is being made
+  std::uint64_t held_bytes_ = 0; ///< without packing
+  value_packer packer_;
+  packing_meter meter_;
   mutable operation_counts operations_;
 
   // The command under way.
@@ -443,7 +459,7 @@ class reading {
 
 /// The version as clients see it.
 [[nodiscard]] inline key_value_view view_of(const record& r, const version& v) {
-  return {r.key(), v.value(), v.create(), v.mod, v.number(), v.lease()};
+  return {r.key(), value_view(v), v.create(), v.mod, v.number(), v.lease()};
 }
 
 } // namespace quorumd::kv

@@ -17,6 +17,8 @@ namespace quorumd::kv {
 namespace {
 
 constexpr std::size_t any_bytes = std::numeric_limits<std::size_t>::max() / 2;
+/// About so many values are decoded to place one in an order by value.
+constexpr std::size_t sorted_decodings = 32;
 
 bool passes(const range_request& r, const version& v) {
   return (!r.min_mod_revision || v.mod >= r.min_mod_revision) && (!r.max_mod_revision || v.mod <= r.max_mod_revision) &&
@@ -119,7 +121,7 @@ class reply_order {
     case sort_target::mod:
       return a.mod_revision < b.mod_revision;
     case sort_target::value:
-      return a.value < b.value;
+      return value_view(a.value).text() < value_view(b.value).text(); // copies, so that the heap holds nothing decoded
     }
     return false;
   }
@@ -195,7 +197,9 @@ bool store::read_one(const range_request& r, revision when, range_reply& done, r
   done.count = 1;
   if (r.count_only) return true;
   page p(r, done, s);
-  if (passes(r, *v) && p.take(shown(r, *found, *v)) == page::verdict::failed) return false;
+  key_value_view kv = shown(r, *found, *v);
+  if (v->is_packed() && !r.keys_only) kv.value = packer_.value_of(*v);
+  if (passes(r, *v) && p.take(kv) == page::verdict::failed) return false;
   if (r.skip_count) done.count = p.taken();
   return true;
 }
@@ -297,6 +301,7 @@ sliced<bool> store::read_sorted(const range_request& r, revision when, range_rep
       if (v == nullptr) continue;
       if (!look(s)) co_return false;
       if (!counted) ++done.count;
+      if (r.target == sort_target::value) s.work.charge(sorted_decodings * v->size());
       if (!passes(r, *v) || !first.offer(view_of(*of, *v)) || s.how.measure == nullptr) continue;
       ++left.keys;
       left.bytes += s.how.measure(shown(r, *of, *v));

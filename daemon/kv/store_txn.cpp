@@ -39,7 +39,7 @@ std::uint64_t number_of(compare_target target, const version& v) {
 }
 
 bool holds_for(const compare& c, const version& v) {
-  if (c.target == compare_target::value) return stands(c.relation, v.value(), c.value);
+  if (c.target == compare_target::value) return stands(c.relation, value_view(v).text(), c.value);
   return stands(c.relation, static_cast<std::int64_t>(number_of(c.target, v)), c.number);
 }
 
@@ -71,6 +71,7 @@ sliced<bool> store::holds(const compare& c, run_state& s) const {
     if (v == nullptr) continue;
     if (!look(s)) co_return false;
     any = true;
+    if (c.target == compare_target::value) s.work.charge(v->size());
     if (!holds_for(c, *v)) co_return false;
   }
   co_return any || holds_for_none(c);
@@ -118,11 +119,13 @@ sliced<bool> store::undo(run_state& s) {
     if (!s.work.spend()) co_await s.work.pause();
     record& r = changes_.of(changes_.size() - 1);
     changes_.pop_back();
-    held_bytes_ -= r.newest().value().size();
+    meter_.end_life(r.newest());
+    release(r.newest());
     const bool was_live = r.live();
     const lease_id was_of = r.newest().lease();
     copies_.subtract(r);
     r.pop_newest();
+    meter_.begin_life(r.newest());
     copies_.add(r);
     if (was_of != r.newest().lease()) leases_.take_back(r, r.newest().lease(), was_of);
     if (was_live && !r.live()) tree_.became_dead(tree_.lower_bound(r.key()));

@@ -36,22 +36,59 @@ std::uint64_t hash_of_text(std::string_view bytes) {
   return XXH3_64bits(parts, sizeof parts);
 }
 
-constinit const version version::none{version_parts()};
+constinit const version version::none{version_parts(), 0, false};
 
 version::owner version::make(const version_parts& parts, std::uint64_t hash) {
-  QUORUMD_INVARIANT(parts.value.size() <= value_bytes_max, "a value is smaller than 512 MiB");
-  const std::size_t words = version(parts).extra();
+  QUORUMD_INVARIANT(parts.value.size() <= value_bytes_max, "a value is smaller than 256 MiB");
+  return allocate(parts, hash, parts.value.size(), nullptr);
+}
+
+version::owner version::make(const version_parts& parts, std::uint64_t hash, const version& base) {
+  const std::size_t value_bytes = size_after_delta(base.stored(), parts.value);
+  QUORUMD_INVARIANT(!base.is_packed() && may_use_base(value_bytes, base.size()), "a base is whole, and not too large");
+  use_counts& counts = base.uses();
+  QUORUMD_INVARIANT(counts.versions != users_max, "the users of a base can be counted");
+  ++counts.versions;
+  counts.is_shared = 1;
+  return allocate(parts, hash, value_bytes, &base);
+}
+
+version::owner version::allocate(const version_parts& parts, std::uint64_t hash, std::size_t value_bytes,
+                                 const version* base) {
+  static_assert(sizeof(use_counts) == 8 && sizeof(base_link) == 16, "extra() counts one word and two");
+  const std::size_t words = version(parts, value_bytes, base != nullptr).extra();
   void* const memory = ::operator new(sizeof(version) + words * sizeof(std::uint64_t) + parts.value.size());
-  auto* const made = new (memory) version(parts);
+  auto* const made = new (memory) version(parts, value_bytes, base != nullptr);
   auto* next = reinterpret_cast<std::uint64_t*>(made + 1);
   if (made->form_ == form::later) {
     *next++ = parts.create.value();
     *next++ = parts.number;
   }
-  if (keeps_hash(parts.value.size())) *next++ = hash;
+  if (keeps_hash(value_bytes)) *next++ = hash;
+  if (base != nullptr) {
+    new (next) base_link{base, parts.value.size()};
+    next += 2;
+  } else if (is_packable(value_bytes)) {
+    new (next++) use_counts();
+  }
   if (parts.lease) *next++ = parts.lease.value();
   std::copy(parts.value.begin(), parts.value.end(), reinterpret_cast<char*>(next));
   return owner(made);
+}
+
+void version::release(const version* v) {
+  const version& whole = v->base();
+  if (v->packed_) ::operator delete(const_cast<version*>(v));
+  if (--whole.uses().versions == 0) ::operator delete(const_cast<version*>(&whole));
+}
+
+void version::copy_value_to(char* into) const {
+  if (!packed_) {
+    std::ranges::copy(stored(), into);
+    return;
+  }
+  const bool is_decoded = apply_delta(base().stored(), stored(), {into, size()});
+  QUORUMD_INVARIANT(is_decoded, "a delta in memory is still as it was when it was checked");
 }
 
 } // namespace quorumd::kv

@@ -1,10 +1,12 @@
 #pragma once
 
 #include "consensus/types/ids.hpp"
+#include "daemon/kv/value_delta.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <new>
 #include <span>
 #include <string_view>
 
@@ -28,18 +30,29 @@ struct version_parts {
 /// XXH3 of the bytes.
 [[nodiscard]] std::uint64_t hash_of_text(std::string_view bytes);
 
-/// One version of a key, in one allocation with its value. It never changes or moves, so views of the value stay valid.
+/// One version of a key, in one allocation with its value. Its content never changes or moves, so views stay valid.
+///
+/// The value is either *whole*, or *packed*: a delta against the value of a whole version, its *base*. A base is never
+/// packed, so a read decodes one delta at most. A base lives until its owner and all its packed versions are gone.
+/// These must belong to one thread.
+///
 /// After the members come: the create revision and the number, unless it is a key's first version or a tombstone; the
-/// hash if the value is long; the lease if there is one; and the value.
+/// hash if the value is long; the counts of a possible base, or the base and the delta's size; the lease if there is
+/// one; and the value or delta.
 class version {
  public:
   struct destroyer {
-    void operator()(const version* v) const { ::operator delete(const_cast<version*>(v)); }
+    void operator()(const version* v) const {
+      if (is_packable(v->size_)) return release(v);
+      ::operator delete(const_cast<version*>(v));
+    }
   };
   using owner = std::unique_ptr<const version, destroyer>;
-  static constexpr std::uint32_t value_bytes_max = (std::uint32_t{1} << 29) - 1;
-  /// `hash` is the version_hash() of the key and the parts.
+  static constexpr std::uint32_t value_bytes_max = (std::uint32_t{1} << 28) - 1;
+  /// A whole version. `hash` is the version_hash() of the key and the parts.
   [[nodiscard]] static owner make(const version_parts& parts, std::uint64_t hash);
+  /// A packed version. `parts.value` is a well-formed delta against the base, which becomes shared.
+  [[nodiscard]] static owner make(const version_parts& parts, std::uint64_t hash, const version& base);
   /// Stands for the version of a key that does not exist. All its numbers are 0.
   static const version none;
 
@@ -53,12 +66,42 @@ class version {
   [[nodiscard]] std::uint64_t number() const {
     return form_ == form::later ? words()[1] : form_ == form::first ? 1 : 0;
   }
-  [[nodiscard]] std::string_view value() const { return {reinterpret_cast<const char*>(words() + extra()), size_}; }
+  /// The size of the value, as clients see it.
+  [[nodiscard]] std::size_t size() const { return size_; }
+  [[nodiscard]] bool is_packed() const { return packed_; }
+  /// The value if it is whole, or else the delta.
+  [[nodiscard]] std::string_view stored() const {
+    return {reinterpret_cast<const char*>(words() + extra()), packed_ ? link().delta_bytes : size_};
+  }
+  /// Empty for a whole version, and for one that equals its base.
+  [[nodiscard]] std::string_view delta() const { return packed_ ? stored() : std::string_view(); }
+  /// A whole version is its own base.
+  [[nodiscard]] const version& base() const { return packed_ ? *link().base : *this; }
+  /// Writes size() bytes.
+  void copy_value_to(char* into) const;
+
+  /// Who refers to a possible base. It counts itself while it has its owner.
+  struct use_counts {
+    std::uint32_t versions : 31 = 1;
+    std::uint32_t is_shared : 1 = 0; ///< it was chosen as a base. It stays so
+    std::uint32_t live_versions = 0; ///< kept by packing_meter
+  };
+  static constexpr std::uint32_t users_max = (std::uint32_t{1} << 31) - 1;
+  /// Those of base(). The size must be packable.
+  [[nodiscard]] use_counts& uses() const {
+    const version& whole = base();
+    return *std::launder(reinterpret_cast<use_counts*>(const_cast<std::uint64_t*>(whole.sharing_words())));
+  }
+  [[nodiscard]] bool has_shared_base() const { return is_packable(size_) && uses().is_shared != 0; }
+
   [[nodiscard]] lease_id lease() const { return leased_ ? lease_id(words()[extra() - 1]) : lease_id(); }
-  [[nodiscard]] version_parts parts() const { return {value(), create(), mod, sub, number(), lease()}; }
+  /// The parts of this version with that value.
+  [[nodiscard]] version_parts parts(std::string_view value) const {
+    return {value, create(), mod, sub, number(), lease()};
+  }
   /// The version_hash() with this version's key.
   [[nodiscard]] std::uint64_t hash(std::string_view key) const {
-    return keeps_hash(size_) ? words()[own_words()] : version_hash(key, parts());
+    return keeps_hash(size_) ? words()[own_words()] : version_hash(key, parts(stored()));
   }
   /// Starts to load the members and the hash into the cache.
   void prefetch() const {
@@ -68,7 +111,7 @@ class version {
   /// Likewise the value, or its beginning. It reads the members.
   void prefetch_value() const {
     constexpr std::size_t line_bytes = 64;
-    const std::string_view first = value().substr(0, 8 * line_bytes);
+    const std::string_view first = stored().substr(0, 8 * line_bytes);
     for (std::size_t at = 0; at < first.size(); at += line_bytes) __builtin_prefetch(first.data() + at);
   }
 
@@ -78,13 +121,23 @@ class version {
  private:
   enum class form : std::uint8_t { tombstone, first, later };
 
-  constexpr explicit version(const version_parts& p)
+  struct base_link {
+    const version* base;
+    std::uint64_t delta_bytes;
+  };
+
+  constexpr version(const version_parts& p, std::size_t value_bytes, bool is_packed)
       : mod(p.mod)
       , sub(p.sub)
-      , size_(p.value.size() & value_bytes_max)
+      , size_(value_bytes & value_bytes_max)
+      , packed_(is_packed)
       , leased_(static_cast<bool>(p.lease))
       , form_(form_of(p)) {}
 
+  /// `base` is null for a whole version.
+  [[nodiscard]] static owner allocate(const version_parts& parts, std::uint64_t hash, std::size_t value_bytes,
+                                      const version* base);
+  static void release(const version* v);
   [[nodiscard]] static constexpr form form_of(const version_parts& p) {
     if (p.number == 0) return form::tombstone;
     return p.number == 1 && p.create == p.mod ? form::first : form::later;
@@ -93,10 +146,17 @@ class version {
   [[nodiscard]] static constexpr bool keeps_hash(std::size_t value_bytes) { return value_bytes > 96; }
   /// The words for the create revision and the number.
   [[nodiscard]] std::size_t own_words() const { return form_ == form::later ? 2 : 0; }
-  [[nodiscard]] std::size_t extra() const { return own_words() + (keeps_hash(size_) ? 1U : 0U) + leased_; }
+  [[nodiscard]] std::size_t extra() const {
+    return own_words() + (keeps_hash(size_) ? 1U : 0U) + (is_packable(size_) ? 1U : 0U) + packed_ + leased_;
+  }
+  [[nodiscard]] const std::uint64_t* sharing_words() const { return words() + own_words() + 1; }
+  [[nodiscard]] const base_link& link() const {
+    return *std::launder(reinterpret_cast<const base_link*>(sharing_words()));
+  }
   [[nodiscard]] const std::uint64_t* words() const { return reinterpret_cast<const std::uint64_t*>(this + 1); }
 
-  const std::uint32_t size_ : 29;
+  const std::uint32_t size_ : 28;
+  const std::uint32_t packed_ : 1;
   const std::uint32_t leased_ : 1;
   const form form_ : 2;
 };

@@ -27,6 +27,13 @@ class work {
     --left_;
     return true;
   }
+  /// Shortens the slice by the time that it takes to pack or decode so many bytes of a value.
+  void charge(std::size_t bytes) {
+    constexpr std::size_t bytes_a_visit = 1024;
+    const std::size_t visits = std::min(left_, bytes / bytes_a_visit);
+    left_ -= visits;
+    visits_ += visits;
+  }
   /// The number of visits since the computation began.
   [[nodiscard]] std::size_t visits() const { return visits_; }
 

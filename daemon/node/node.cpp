@@ -53,8 +53,9 @@ storage::result<void> node::recover(const recovery_progress& progress, peer_repa
                             wire::feature_relayed_changes | wire::feature_delegated_snapshots | wire::feature_pieces |
                             wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_auth |
                             wire::feature_large_requests | wire::feature_timing | wire::feature_timetables |
-                            wire::feature_links | wire::feature_keyspaces;
+                            wire::feature_links | wire::feature_keyspaces | wire::feature_packed_snapshots;
   options_.self.features &= ~options_.hidden_features;
+  options_.group.memory->format().allow();
   if (storage::has_member_key(outside_.files, options_.data_dir))
     return storage::error(storage::error_code::foreign, options_.data_dir,
                           "this is the directory of a HotStuff member: set cluster.protocol and cluster.charter");

@@ -4,6 +4,7 @@
 #include "consensus/types/configuration.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/packing_meter.hpp"
 #include "daemon/protocol/charter.hpp"
 #include "daemon/protocol/condition.hpp"
 #include "daemon/protocol/fields.hpp"
@@ -90,8 +91,9 @@ struct status_row {
   std::uint64_t disk_bytes = 0;
   std::uint64_t lag = 0;           ///< entries that the leader has committed and this node has not applied
   bool accepting = false;          ///< whether it accepts puts: its disk has enough room
-  std::uint64_t store_bytes = 0;   ///< approximate memory of the state
+  std::uint64_t store_bytes = 0;   ///< the size of the state, as the quota counts it
   std::uint64_t history_bytes = 0; ///< the part of store_bytes that old revisions take
+  std::int64_t saved_bytes = 0;    ///< packing makes the state so much smaller in its memory
   std::optional<kv::settings> settings;
   std::vector<state_mark> marks; ///< hashes at some earlier indexes, ascending, and at `applied`
   std::uint16_t speaks = 1;      ///< the protocol_level of its version
@@ -105,7 +107,7 @@ struct status_row {
   bool has_keyspaces = false;            ///< whether it knows that the cluster has had a keyspace besides `default`
   std::optional<member_routes> routes{}; ///< empty: it does not say. With `error`: the last ones that it told
   std::uint64_t memory_bytes = 0;        ///< its memory limit; 0: it has none, or does not say
-  std::uint64_t stores_bytes = 0;        ///< store_bytes of all keyspaces together
+  std::uint64_t stores_bytes = 0;        ///< all keyspaces together, as its memory limit counts them
   std::string memory_alarm{};            ///< why puts are refused for the memory of a member; empty if they are not
   std::optional<timing_report> timing{}; ///< empty: its version does not say
   std::optional<hotstuff_report> hotstuff{}; ///< only in the row of the member that answers
@@ -132,6 +134,7 @@ struct status_row {
   /// The conditions of the whole cluster. Only the member that has collected the rows has them.
   std::optional<std::vector<condition>> assessed{};
 
+  [[nodiscard]] std::uint64_t store_memory_bytes() const { return kv::less_saved(store_bytes, saved_bytes); }
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }
   /// Whether the answering node left the hashes out, because the caller may not see them.
@@ -158,6 +161,7 @@ void fields(auto& f, is<status_row> auto& m) {
   f("lag", m.lag);
   f("accepting", m.accepting);
   f("storeBytes", m.store_bytes);
+  f("savedBytes", m.saved_bytes, clamped{-kv::saved_bytes_max, kv::saved_bytes_max});
   f("historyBytes", m.history_bytes);
   f("speaks", m.speaks);
   f("witness", m.witness);

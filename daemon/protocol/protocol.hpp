@@ -3,6 +3,7 @@
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/key_event.hpp"
+#include "daemon/kv/packing_meter.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/watch.hpp"
 #include "daemon/protocol/clients.hpp"
@@ -368,6 +369,7 @@ void fields(auto& f, is<kv::folder_usage> auto& m) {
   f("bytes", m.bytes);
   f("versions", m.versions);
   f("historyBytes", m.history_bytes);
+  f("savedBytes", m.saved_bytes, clamped{-kv::saved_bytes_max, kv::saved_bytes_max});
 }
 
 struct client_error {

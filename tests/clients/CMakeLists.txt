@@ -9,7 +9,7 @@ foreach(client advice advisories as_etcd certificates console differential etcd3
                leadership hotstuff_uplinks restarts
                mirror_random mirror_switch npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
                hotstuff_recovery
-               paused_calls peak_memory runbooks
+               packing paused_calls peak_memory runbooks
                keyspace_routes sites_accept sites_returns
                second_year sites sites_fleet sites_history sites_limits sites_line situations slips starts strangers system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)

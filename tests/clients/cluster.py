@@ -1,6 +1,7 @@
 """Clusters of real nodes for tests of real clients. Each test file is a program that runs unittest."""
 
 import atexit
+import base64
 import os
 import shutil
 import signal
@@ -34,6 +35,11 @@ def eventually(holds, patience=PATIENCE, pause=0.1):
         if time.monotonic() > until:
             raise AssertionError(f"it did not come true within {patience:.0f} s: {last}")
         time.sleep(pause)
+
+
+def noise(size):
+    """A text that takes its full size in a member's memory, unlike a repeated letter or a repeated value."""
+    return base64.b64encode(os.urandom(size))[:size].decode()
 
 
 def freeze(process):

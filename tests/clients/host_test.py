@@ -9,11 +9,10 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import QUORUMD, STEADY, Cluster, eventually, free_port, run
+from cluster import QUORUMD, STEADY, Cluster, eventually, free_port, noise, run
 from etcd_like import AS_ETCD, EtcdLike
 
 MIB = 1 << 20
-VALUE = "v" * MIB
 SMALL_LOG = ("storage.segment_bytes=4MiB", "storage.reserve_bytes=8MiB")
 
 
@@ -42,7 +41,7 @@ class Hosted(Cluster):
     def fill(self, *keyspaces):
         """Returns the number of MiB that were taken, and the refusal."""
         for n in range(200):
-            put = self.admin("--keyspace", keyspaces[n % len(keyspaces)], "put", f"k/{n}", "-", stdin=VALUE, check=False)
+            put = self.admin("--keyspace", keyspaces[n % len(keyspaces)], "put", f"k/{n}", "-", stdin=noise(MIB), check=False)
             if put.returncode != 0:
                 return n, put.stderr
         raise AssertionError("no put was refused")
@@ -81,7 +80,7 @@ class Memory(HostTest):
     def test_a_new_cluster_fits_its_container(self):
         c = self.cluster(wrappers={0: self.container()[1]})
         for _ in range(160):
-            c.admin("put", "key", "-", stdin=VALUE)
+            c.admin("put", "key", "-", stdin=noise(MIB))
         c.restart(0)
         self.assertIn(f"of the {42 * MIB} that storage.quota_bytes allows", c.fill("default")[1])
 
@@ -102,11 +101,11 @@ class Memory(HostTest):
         c.wrappers[0] = enter
         c.restart(0)
         for _ in range(160):
-            eventually(lambda: c.admin("put", "key", "-", stdin=VALUE))
+            eventually(lambda: c.admin("put", "key", "-", stdin=noise(MIB)))
         self.assertIn("memory limit of 128 MiB", c.fill("default")[1])
         self.assertEqual(c.admin("settings").stdout, before)
         limit.write_text(str(256 * MIB))
-        eventually(lambda: c.admin("put", "more", "-", stdin=VALUE))
+        eventually(lambda: c.admin("put", "more", "-", stdin=noise(MIB)))
 
     def test_a_small_follower_limits_all_keyspaces(self):
         c = self.cluster(3, ("keyspaces.groups=3",))

@@ -12,7 +12,7 @@ import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import QUORUMD, STEADY, Cluster, eventually, run
+from cluster import QUORUMD, STEADY, Cluster, eventually, noise, run
 
 LIMIT_MIB = 128
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -115,7 +115,7 @@ class MemoryLimit(unittest.TestCase):
     def test_copies_of_a_stored_value(self):
         c = self.cluster(1)
         for n in range(20):
-            c.admin("put", f"k{n}", "-", stdin="v" * 1_000_000)
+            c.admin("put", f"k{n}", "-", stdin=noise(1_000_000))
         copies = {"success": [{"request_put": {"key": b64(f"k{n}"), "ignore_value": True}} for n in range(8)]}
         with ThreadPoolExecutor(64) as pool:
             self.assertEqual(set(pool.map(lambda _: c.post("kv/txn", copies), range(128))), {None})
@@ -137,7 +137,7 @@ class MemoryLimit(unittest.TestCase):
                 c = crowd.enter_context(contextlib.closing(Limited("memory", 1, STEADY)))
                 if comes_first:
                     c.gather(crowd)
-                c.admin("import", "-", stdin="".join(f"k{n}\t{'v' * 1000}\n" for n in range(36_000)))
+                c.admin("import", "-", stdin="".join(f"k{n}\t{noise(1000)}\n" for n in range(36_000)))
                 if not comes_first:
                     c.gather(crowd)
                 c.admin("put", "beside", "1")
@@ -150,7 +150,7 @@ class MemoryLimit(unittest.TestCase):
         c = self.cluster(3, "limits.clients_max=5000")
         c.admin("leader", "transfer", "n1")
         for n in range(8):
-            c.admin("put", f"k{n}", "-", stdin="v" * 1_000_000)
+            c.admin("put", f"k{n}", "-", stdin=noise(1_000_000))
         c.gather(self.enterContext(contextlib.ExitStack()), at=2, most=4000)
         self.assertLess(c.peak_mib(), LIMIT_MIB - 42)  # the capacity
         copies = {"success": [{"request_put": {"key": b64(f"k{n}"), "ignore_value": True}} for n in range(8)]}
@@ -167,7 +167,7 @@ class MemoryLimit(unittest.TestCase):
             if is_away:
                 c.stop(2)
             for name in names.values():
-                c.admin("--keyspace", name, "import", "-", stdin="".join(f"k{n}\t{'v' * 100_000}\n" for n in range(360)))
+                c.admin("--keyspace", name, "import", "-", stdin="".join(f"k{n}\t{noise(100_000)}\n" for n in range(360)))
                 c.admin("--keyspace", name, "del", "k", "--prefix")
             if not is_away:
                 c.stop(2)
@@ -178,7 +178,7 @@ class MemoryLimit(unittest.TestCase):
 
     def test_permissions_count_towards_the_capacity(self):
         c = self.cluster(1)
-        c.admin("import", "-", stdin="".join(f"k{n}\t{'v' * 1_000_000}\n" for n in range(40)))
+        c.admin("import", "-", stdin="".join(f"k{n}\t{noise(1_000_000)}\n" for n in range(40)))
         c.admin("role", "add", "r")
         grants = ({"name": "r", "perm": {"key": b64(f"{n:01000}"), "range_end": b64(f"{n + 1:01000}")}} for n in range(4000))
         self.assertIn("space exceeded", str(next(filter(None, (c.post("auth/role/grant", grant) for grant in grants)), None)))
@@ -189,14 +189,14 @@ class MemoryLimit(unittest.TestCase):
         c = self.cluster(1)
         for n in range(50):
             c.admin("keyspace", "create", f"t{n}")
-            c.admin("--keyspace", f"t{n}", "put", "a", "-", stdin="v" * 1_000_000)
+            c.admin("--keyspace", f"t{n}", "put", "a", "-", stdin=noise(1_000_000))
             c.admin("--keyspace", f"t{n}", "put", "a", "v")
 
     def test_a_tenant_that_overwrites_most_of_its_quota(self):
         c = self.cluster(1)
         c.admin("keyspace", "create", "blue", "--quota=4MiB")
         for n in range(90):
-            c.admin("--keyspace", "blue", "put", f"k{n % 30}", "-", stdin="v" * 100_000)
+            c.admin("--keyspace", "blue", "put", f"k{n % 30}", "-", stdin=noise(100_000))
         self.assertNotIn("quota", c.admin("--keyspace", "blue", "status").stderr)
 
     def test_gaps_in_the_heap_of_a_follower(self):
@@ -204,7 +204,7 @@ class MemoryLimit(unittest.TestCase):
         c = self.cluster(3, "history.bytes_max=1MiB", "history.deletion_grace=0s")
         c.admin("leader", "transfer", "n1")
         for size in (200, 300, 400, 500, 600, 700, 800, 950):
-            lines = "".join(f"{'kept' if n % 8 == 0 else 'gone'}/{size}/{n}\t{'v' * size}\n" for n in range(14_000_000 // size))
+            lines = "".join(f"{'kept' if n % 8 == 0 else 'gone'}/{size}/{n}\t{noise(size)}\n" for n in range(14_000_000 // size))
             refusal = c.admin("import", "-", stdin=lines, check=False).stderr
             if "memory limit" in refusal:
                 break

@@ -26,12 +26,18 @@ class OldCluster(Cluster):
     """Members start with `version`."""
 
     version = OLD
+    plain = True  # the way back stays open until the last member has used it
 
     def program(self):
         return (self.version,)
 
+    def settings_of(self, i):
+        holds_format = self.plain and self.version != OLD and i == self.nodes - 1
+        return (*super().settings_of(i), *["storage.snapshot_format=plain"] * holds_format)
+
     def start_with(self, i, program):
         self.version = program
+        self.plain = self.plain and program != OLD
         self.start(i)
         eventually(lambda: self.healthy(i))
 

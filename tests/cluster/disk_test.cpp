@@ -1,6 +1,7 @@
 #include "consensus/storage/wal_format.hpp"
 #include "tests/cluster/cluster.hpp"
 #include "tests/cluster/small_disks.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -145,11 +146,11 @@ TEST_CASE("a cluster with full disks is emptied by deletes and a compaction alon
   cluster c("disk_filled", {.nodes = 3, .set = set, .data_root = disks_root("filled")});
   c.start_all();
   c.wait_all_healthy();
-  const std::string value(100'000, 'v');
   std::uint64_t taken = 0;
   unsigned refused = 0; // refused puts in a row; as long as one member has room, it takes over
   while (refused < 100 && taken < 2000) {
-    const outcome o = put_once(c.client_place(c.wait_leader()), "filled/" + std::to_string(taken), value, seconds(5));
+    const outcome o =
+        put_once(c.client_place(c.wait_leader()), "filled/" + std::to_string(taken), noise(100'000, taken), seconds(5));
     if (o.code == request_errc::none) ++taken;
     refused = o.code == request_errc::no_space ? refused + 1 : 0;
     if (refused != 0) std::this_thread::sleep_for(milliseconds(20));
@@ -168,8 +169,9 @@ TEST_CASE("a cluster with full disks is emptied by deletes and a compaction alon
   };
   REQUIRE(eventually(taken_again, seconds(40)));
   for (std::size_t i = 0; i < 50; ++i) // and several further puts
-    REQUIRE(put_once(c.client_place(c.wait_leader()), "again/" + std::to_string(i), value, seconds(5)).code ==
-            request_errc::none);
+    REQUIRE(
+        put_once(c.client_place(c.wait_leader()), "again/" + std::to_string(i), noise(100'000, 9000 + i), seconds(5))
+            .code == request_errc::none);
   const auto all_have_room = [&] {
     for (std::size_t i = 0; i < c.size(); ++i)
       if (const auto row = c.status(i); !row || !row->accepting) return false;
@@ -184,10 +186,11 @@ TEST_CASE("a member with default sizes takes all puts on a volume of 64 MiB") {
   cluster c("disk_tiny", {.nodes = 1, .set = {}, .data_root = disks_root("tiny")});
   c.start_all();
   c.wait_all_healthy();
-  const std::string value(100'000, 'v');
+  int puts = 0;
   const auto put_keys = [&](int keys) {
     for (int i = 0; i < keys; ++i)
-      REQUIRE(put_once(c.client_place(0), "job/" + std::to_string(i), value, seconds(10)).code == request_errc::none);
+      REQUIRE(put_once(c.client_place(0), "job/" + std::to_string(i), noise(100'000, ++puts), seconds(10)).code ==
+              request_errc::none);
   };
   SUBCASE("while it rewrites keys that leave little space for history") {
     for (int round = 0; round < 8; ++round) put_keys(200);
@@ -223,7 +226,7 @@ TEST_CASE("a member on a full XFS goes on after its directory was copied") {
   ::close(to);
   fill(c.data(0));
   // This needs more blocks than XFS has left. Whether it fails or not, the member must stay.
-  (void)put_once(c.client_place(0), "large", std::string(1'000'000, 'v'), seconds(10));
+  (void)put_once(c.client_place(0), "large", noise(1'000'000, 0), seconds(10));
   CHECK(c.at(0, {"del", "deleted"}).code == 0);
   CHECK(c.at(0, {"get", "kept"}).code == 0);
   CHECK(c.logged_within(0, "puts are refused", seconds(5)));

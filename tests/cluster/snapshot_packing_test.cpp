@@ -61,7 +61,8 @@ cluster_options with(const std::string& compression) {
   cluster_options o;
   o.set = {"storage.segment_bytes=1MiB",      "storage.snapshot_every_bytes=1MiB",
            "storage.trailing_entries=100",    "storage.reserve_bytes=1MiB",
-           "limits.request_bytes_max=256KiB", "raft.snapshot_compression=" + compression};
+           "limits.request_bytes_max=256KiB", "raft.snapshot_compression=" + compression,
+           "storage.snapshot_format=plain"};
   o.steady = true;
   return o;
 }

@@ -32,10 +32,10 @@ generation generation_of(cluster& c, const std::string& program) {
   return c.run_other({program, "help", "member"}).code != 0 ? generation::before_changes : generation::later;
 }
 
-void restart_with(cluster& c, std::size_t i, const std::string& program) {
+void restart_with(cluster& c, std::size_t i, const std::string& program, const std::vector<std::string>& set = {}) {
   REQUIRE(c.stop(i) == 0);
   c.run_program(i, program);
-  c.start(i);
+  c.start(i, set);
   c.wait_healthy(i);
 }
 
@@ -85,6 +85,41 @@ TEST_CASE("users wait until every member supports them") {
   REQUIRE(c.node(2).wait(seconds(20)) == 76);
 }
 
+TEST_CASE("snapshots stay plain until every member reads packed ones, and become plain again for the way back") {
+  const std::string old = old_program();
+  if (old.empty()) return;
+  cluster c("upgrade_packing");
+  const bool packs =
+      c.run_other({old, "check-config", c.config(2), "--set", "storage.snapshot_format=plain"}).code == 0;
+  if (generation_of(c, old) != generation::later || packs) return;
+  c.run_program(2, old);
+  c.start_all();
+  c.wait_all_healthy();
+  const auto saves_packed = [&](std::size_t i) {
+    done(c.at(i, {"put", "key", std::string(1000, 'v') + std::to_string(i)}));
+    done(c.at(i, {"snapshot", "save", c.folder() + "/now.snap", "--force"}));
+    return done(c.run({"inspect", "snapshot", c.folder() + "/now.snap"})).output.find(", packed") != std::string::npos;
+  };
+  CHECK_FALSE(saves_packed(0));
+  restart_with(c, 2, quorumd_program());
+  REQUIRE(eventually([&] { return saves_packed(0) && saves_packed(2); }, seconds(20)));
+
+  REQUIRE(c.stop(2) == 0);
+  c.run_program(2, old);
+  c.start(2);
+  REQUIRE(c.node(2).wait(seconds(20)) == 76);
+  c.run_program(2, quorumd_program());
+  c.start(2, {"storage.snapshot_format=plain"});
+  c.wait_healthy(2);
+  const auto is_plain = [&](std::size_t i) {
+    const command_result looked = c.run({"inspect", "snapshot", c.data(i)});
+    return looked.code == 0 && looked.output.find(", packed") == std::string::npos;
+  };
+  REQUIRE(eventually([&] { return is_plain(0) && is_plain(2); }, seconds(20)));
+  for (const std::size_t i : {2U, 0U}) restart_with(c, i, old);
+  CHECK(done(c.at(0, {"get", "key"})).output.find("vvv2") != std::string::npos);
+}
+
 TEST_CASE("a cluster is upgraded node by node under load, and back") {
   const std::string old = old_program();
   if (old.empty()) return;
@@ -98,7 +133,7 @@ TEST_CASE("a cluster is upgraded node by node under load, and back") {
   import_run load(c);
   load.feed(words, 0, 4000);
   for (std::size_t i = 0; i < c.size(); ++i) {
-    restart_with(c, i, quorumd_program());
+    restart_with(c, i, quorumd_program(), {"storage.snapshot_format=plain"}); // keeps the way back open
     load.feed(words, 4000 + 4000 * i, 8000 + 4000 * i);
     if (i + 1 == c.size()) break;
     if (it == generation::before_changes) {

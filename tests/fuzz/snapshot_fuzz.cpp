@@ -19,7 +19,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                                     .mark = {.index = log_index(5),
                                              .term = term(2),
                                              .members = {.voters = {node_id(1)}, .outgoing = {}, .learners = {}}},
-                                    .created_unix_ms = 0};
+                                    .created_unix_ms = 0,
+                                    .is_packed = size % 2 == 1};
   auto writer = storage::snapshot_writer::create(files, "/snapshots", info);
   QUORUMD_INVARIANT(writer.has_value(), "a snapshot can be begun");
   while (!in.empty()) {

@@ -26,7 +26,7 @@ quorumd_library(sim_nodes
        quorumd_wire quorumd_node quorumd_memory_files quorumd_link quorumd_hotstuff quorumd_ledger quorumd_node_hotstuff quorumd_server)
 
 quorumd_library(sim_clients
-  SOURCES commands.cpp clients.cpp client_sessions.cpp port_clients.cpp load.cpp renewals.cpp lease_cycles.cpp watchers.cpp
+  SOURCES commands.cpp clients.cpp client_sessions.cpp port_clients.cpp load.cpp values.cpp renewals.cpp lease_cycles.cpp watchers.cpp
           etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp etcd/text_client.cpp strangers.cpp tenants.cpp drills.cpp
           timing/cluster_weather.cpp timing/steady_writer.cpp timing/timing_drills.cpp keyspaces/keyspace_history.cpp
           keyspaces/keyspace_load.cpp keyspaces/keyspace_operator.cpp keyspaces/keyspace_user.cpp keyspaces/stream_watcher.cpp

@@ -1,4 +1,5 @@
 #include "tests/sim/axes.hpp"
+#include "daemon/kv/value_delta.hpp"
 
 #include <algorithm>
 #include <array>
@@ -175,6 +176,8 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
   o.group.leases.checkpoint_interval = std::max(o.group.leases.checkpoint_interval, 20 * o.network.delay_most);
   o.load.backups = root.fork(132).below(5) == 0;
   o.wal.start_room_bytes = 8192;
+  const bool has_packable_values = o.load.value_bytes_max >= kv::packed_bytes_min || o.load.large_per_mille != 0;
+  o.load.similar_values = has_packable_values && root.fork(164).below(4) != 0;
   o.xfs = root.fork(162).below(3) == 0;
   o.locks = root.fork(160).below(5) == 0;
   o.maintenance = root.fork(161).below(4) == 0;

@@ -1,6 +1,7 @@
 #include "consensus/storage/data_directory.hpp"
 #include "daemon/node/group/group.hpp"
 #include "tests/sim/snapshot_world.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -261,7 +262,7 @@ TEST_CASE("a corrupt leader hands over even if the others have full volumes") {
   }
   const auto all_full = [&] { return std::all_of(others.begin(), others.end(), full); };
   for (int i = 0; i < 60 && !all_full(); ++i) {
-    w.add(kv::put{.key = "key" + std::to_string(i), .value = std::string(mebibyte / 4, 'v'), .lease = {}});
+    w.add(kv::put{.key = "key" + std::to_string(i), .value = testing::noise(mebibyte / 4, 1000 + i), .lease = {}});
     w.submit();
     w.go_on(500ms);
   }

@@ -34,6 +34,7 @@ constexpr std::array paired_features{
     feature{"watches", [](const plan& p) { return p.load.watchers != 0; }},
     feature{"etcd", [](const plan& p) { return p.load.api_clients != 0; }},
     feature{"large", [](const plan& p) { return p.load.large_per_mille != 0; }},
+    feature{"similar-values", [](const plan& p) { return p.load.similar_values; }},
     feature{"backups", [](const plan& p) { return p.load.backups; }},
     feature{"read-leases", [](const plan& p) { return p.lease_ticks != 0; }},
     feature{"timing", [](const plan& p) { return p.measures_timing(); }},

@@ -2,9 +2,11 @@
 
 #include "daemon/kv/validate_command.hpp"
 #include "tests/sim/commands.hpp"
+#include "tests/sim/values.hpp"
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 namespace quorumd::sim {
 namespace {
@@ -37,14 +39,18 @@ std::string clients::draw_key() {
 }
 
 action clients::draw_put() {
-  std::string value = "v" + std::to_string(next_value_++);
+  std::string value = "v" + std::to_string(next_value_++) + '.';
   std::uint64_t bytes = random_.below(plan_.load.value_bytes_max + 1);
   if (plan_.load.large_per_mille != 0 && counters_[counter::large_values] < large_values_max &&
       random_.per_mille(plan_.load.large_per_mille)) {
     bytes = random_.below(plan_.load.large_bytes_max + 1);
     if (bytes > 65536) ++counters_[counter::large_values];
   }
-  if (value.size() < bytes) value.resize(bytes, '.');
+  const prng letters(next_value_);
+  if (plan_.load.similar_values)
+    pad_similarly(value, std::bit_floor(bytes), letters); // a base must have about its user's size
+  else
+    pad_randomly(value, bytes, letters);
   return {action::kind::put, draw_key(), {}, std::move(value), 0, draw_lease(), random_.below(4) == 0};
 }
 

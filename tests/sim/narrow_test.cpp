@@ -1,5 +1,6 @@
 #include "daemon/node/group/group.hpp"
 #include "tests/sim/test_cluster.hpp"
+#include "tests/support/noise.hpp"
 #include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
@@ -47,7 +48,7 @@ bool stands_while_it_receives(bug b = bug::none) {
   w.cluster().crash(behind, false, 10'000h, "the test");
   for (int i = 0; i < values; ++i) {
     const std::string key = "key" + std::to_string(i);
-    w.add(kv::put{.key = key, .value = std::string(500, 'v'), .lease = {}});
+    w.add(kv::put{.key = key, .value = testing::noise(500, i), .lease = {}});
   }
   w.submit();
   REQUIRE(w.until([&] { return w.all_answered(); }, 60s));
@@ -74,7 +75,7 @@ bool stands_while_it_catches_up(bug b = bug::none) {
   const node_id leader = w.cluster().leader();
   w.cluster().crash(behind, false, 10'000h, "the test");
   for (int i = 0; i < values; ++i) {
-    w.add(kv::put{.key = "key", .value = std::string(500, 'v'), .lease = {}});
+    w.add(kv::put{.key = "key", .value = testing::noise(500, i), .lease = {}});
     w.submit();
     REQUIRE(w.until([&] { return w.all_answered(); }, 60s));
   }
@@ -100,7 +101,7 @@ TEST_CASE("a member with a full disk gets a snapshot ever more rarely, and catch
   const node_id leader = w.cluster().leader();
   w.go_on(1s);
   w.cluster().crash(behind, false, 10s, "the test");
-  for (int i = 0; i < 100; ++i) w.add(kv::put{.key = "key", .value = std::string(3000, 'v'), .lease = {}});
+  for (int i = 0; i < 100; ++i) w.add(kv::put{.key = "key", .value = testing::noise(3000, i), .lease = {}});
   w.submit();
   w.cluster().fill_disk(behind, 70s);
   w.go_on(69s);

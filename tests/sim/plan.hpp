@@ -71,6 +71,7 @@ struct load_plan {
   bool hoards_answers = false;   ///< clients in sessions rarely confirm their answers
   std::uint64_t keys = 5;
   std::uint64_t value_bytes_max = 64;
+  bool similar_values = false;       ///< stores can pack them. Otherwise they are random
   std::uint64_t large_per_mille = 0; ///< puts with a value of up to large_bytes_max
   std::uint64_t large_bytes_max = std::uint64_t{1024} * 1024;
   bool skewed = false; ///< a few keys are requested much more often

@@ -23,9 +23,9 @@ prng draw(const scheduler& clock, node_id id, std::uint64_t start, std::uint64_t
 
 /// Features that a version with sessions, witnesses and leases may lack. They concern the transfer of snapshots,
 /// frames, lost entries and timing.
-constexpr std::uint64_t later_features = wire::feature_packed_chunks | wire::feature_delegated_snapshots |
-                                         wire::feature_pieces | wire::feature_lent_entries |
-                                         wire::feature_known_blocks | wire::feature_timing;
+constexpr std::uint64_t later_features =
+    wire::feature_packed_chunks | wire::feature_delegated_snapshots | wire::feature_pieces |
+    wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_timing | wire::feature_packed_snapshots;
 
 } // namespace
 

@@ -2,6 +2,7 @@
 #include "tests/sim/etcd/text_client.hpp"
 #include "tests/sim/strangers.hpp"
 #include "tests/sim/test_cluster.hpp"
+#include "tests/support/noise.hpp"
 #include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
@@ -258,8 +259,8 @@ TEST_CASE("a learner is not promoted before it has the snapshot, or while it lac
   p.visit_cost = {};
   p.network.bytes_a_second = 20'000'000;
   guarded_cluster w(p);
-  const std::string value(100'000, 'v');
-  for (int i = 0; i < 200; ++i) w.run(kv::put{.key = "k" + std::to_string(i), .value = value, .lease = {}});
+  for (int i = 0; i < 200; ++i)
+    w.run(kv::put{.key = "k" + std::to_string(i), .value = testing::noise(100'000, i), .lease = {}});
   w.add_fourth();
   w.start_fourth();
   const client::member_change promote{.action = client::member_action::promote,

@@ -1,4 +1,5 @@
 #include "tests/sim/snapshot_world.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -30,10 +31,11 @@ plan small_volumes() {
 
 /// Puts ten keys from that number on. Returns the time until all are answered.
 coro::duration put_ten(world& w, std::size_t first, std::size_t keys = volume_keys) {
-  const std::string value(volume_value_bytes, static_cast<char>('a' + first % 23));
   for (std::size_t i = first; i != first + 10; ++i) {
     const std::string key = "key" + std::to_string(i % keys);
-    w.add(kv::put{.key = key, .value = value, .lease = {}});
+    w.add(kv::put{.key = key,
+                  .value = testing::noise(volume_value_bytes, kv::hash_of_text(key + std::to_string(first))),
+                  .lease = {}});
   }
   const coro::time_point began = w.clock().now();
   REQUIRE(w.until([&] { return bool(w.cluster().leader()); }, 20s));

@@ -2,6 +2,7 @@
 
 #include "daemon/node/group/group.hpp"
 #include "tests/sim/test_cluster.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -49,7 +50,7 @@ class world final : public test_cluster {
   void write(std::size_t values) {
     for (std::size_t i = 0; i < values; ++i) {
       const std::string key = "key" + std::to_string(next_key_++);
-      const std::string value(mebibyte / 4, static_cast<char>('a' + i % 26));
+      const std::string value = testing::noise(mebibyte / 4, kv::hash_of_text(key));
       add(kv::put{.key = key, .value = value, .lease = {}});
     }
     submit();

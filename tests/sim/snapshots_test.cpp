@@ -1,5 +1,6 @@
 #include "daemon/node/group/group.hpp"
 #include "tests/sim/snapshot_world.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -243,9 +244,8 @@ TEST_CASE("a large state gets its snapshot if the last entries become durable af
   const node_id slow = w.follower();
   w.go_on(1s);
   w.cluster().slow_disk_for_good(slow, 2s);
-  const std::string value(4096, 'v');
   for (std::uint64_t n = 0; n != p.group.snapshots.every_entries; ++n)
-    w.add(kv::put{.key = "k", .value = value, .lease = {}});
+    w.add(kv::put{.key = "k", .value = testing::noise(4096, n), .lease = {}});
   w.submit();
   CHECK(w.until([&] { return w.core(slow).first_index() > log_index(1); }, 60s));
 }
@@ -466,11 +466,10 @@ TEST_CASE("a slow snapshot stays within the memory limit while all keys change, 
     node::memory_budget& memory = n.the_group().queues().memory();
     memory.heap().set_limit(66 * mebibyte); // the capacity is 22 MiB, and spared versions get 14.7 more
     w.write(80);
-    const std::string value(mebibyte / 4, 'x');
     std::uint64_t most_spared = 0;
     for (int i = 0; i != 600 && files_of(w, id, ".snap").empty(); ++i, w.go_on(50ms)) {
       const std::string key = "key" + std::to_string(i % 80);
-      w.add(kv::put{.key = key, .value = value, .lease = {}});
+      w.add(kv::put{.key = key, .value = testing::noise(mebibyte / 4, 1000 + i), .lease = {}});
       w.submit();
       REQUIRE(w.until([&] { return w.all_answered(); }, at_leader ? 20s : 1s)); // a follower delays nobody
       REQUIRE(memory.stored_bytes() + memory.spared() < 38 * mebibyte);

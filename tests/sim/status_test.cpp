@@ -3,6 +3,7 @@
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/create_keyspace.hpp"
 #include "tests/sim/test_cluster.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -178,7 +179,7 @@ TEST_CASE("the leader refuses puts for a follower's memory, until that grows") {
   small.set_memory_limit(30'000);
   w.go_on(2s);
   const auto put = [&](int n) {
-    w.add(kv::put{.key = std::to_string(n), .value = std::string(1000, 'v')});
+    w.add(kv::put{.key = std::to_string(n), .value = testing::noise(1000, n)});
     w.submit();
     REQUIRE(w.until([&] { return w.all_answered(); }, 10s));
   };

@@ -66,6 +66,8 @@ class Members(Cluster):
         if self.plan.tls:
             settings += ["tls.cert={node}.crt", "tls.key={node}.key", f"tls.ca={self.file('ca.crt')}", "tls.clients=required",
                          "tls.members=required"]
+        if self.plan.exceeds_memory:
+            settings.append(f"storage.quota_bytes={self.plan.keyspaces[0].quota}")
         scheme = "https" if self.plan.tls else "http"
         if ports := [f"{k.name}={scheme}://{self.address(i, k.name)}" for k in self.plan.keyspaces[1:]]:
             settings += ["keyspaces.ports=" + ",".join(ports), f"keyspaces.groups={self.plan.groups}"]
@@ -136,7 +138,8 @@ class Members(Cluster):
         except Refused:
             return True  # the clients' own bookkeeping says so
         sizes = [row["storeBytes"] - row["historyBytes"] for row in rows]
-        return (sum(sizes) < limits.FULL_SHARE * limits.capacity(self.plan.memory)
+        in_memory = sum(min(size, row["storeBytes"] - row["savedBytes"]) for size, row in zip(sizes, rows))
+        return (in_memory < limits.FULL_SHARE * limits.capacity(self.plan.memory)
                 and all(size < limits.FULL_SHARE * k.quota for size, k in zip(sizes, self.plan.keyspaces)))
 
     def last_complaint(self, i: int) -> str:

@@ -17,6 +17,8 @@ XFS_BYTES_LEAST = 320 * MIB
 KEYS_SHARE = 0.7
 # The manual asks for a volume of four times the store, and the reserve.
 STORES_PER_VOLUME = 5
+# Values that are nearly equal may have four times the size of their share of the memory.
+PACKED_TIMES = 4
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,9 +42,12 @@ class Plan:
     faults: tuple[str, ...]
     seconds: float  # the load's duration
     groups: int = 1
+    similar_values: bool = False  # otherwise they are random
+    exceeds_memory: bool = False  # the quota of `default` does, and so may its keys
 
     def __str__(self) -> str:
-        features = ["TLS"] * self.tls + ["users"] * self.users
+        features = ["TLS"] * self.tls + ["users"] * self.users + ["similar values"] * self.similar_values
+        features += ["more keys than memory"] * self.exceeds_memory
         if len(self.keyspaces) > 1:
             features.append(f"{len(self.keyspaces)} keyspaces" + f" in {self.groups} groups" * (self.groups > 1))
         return ", ".join([f"{self.members} x {self.memory // MIB} MiB on {self.volume // MIB} MiB of {self.file_system}",
@@ -81,4 +86,13 @@ def draw_plan(seed: int, workloads: dict[str, float], bystanders: dict[str, floa
                 keyspaces=draw_keyspaces(draws, memory, volume), workloads=tuple(chosen),
                 faults=tuple(name for name, chance in faults.items() if draws.maybe(chance)),
                 seconds=draws.between(6, 24))
-    return dataclasses.replace(plan, groups=draws.choice((1, 2, 4, 8))) if len(plan.keyspaces) > 1 else plan
+    if len(plan.keyspaces) > 1:
+        plan = dataclasses.replace(plan, groups=draws.choice((1, 2, 4, 8)))
+    if draws.maybe(0.6):
+        return plan
+    # A store that is filled to its memory limit would stop the other keyspaces too.
+    if draws.maybe(0.5) or "overfill" in chosen:
+        return dataclasses.replace(plan, similar_values=True)
+    default = dataclasses.replace(plan.keyspaces[0], quota=(PACKED_TIMES + 1) * plan.keyspaces[0].quota)
+    return dataclasses.replace(plan, similar_values=True, exceeds_memory=True, keyspaces=(default, *plan.keyspaces[1:]),
+                               workloads=("rewrite", *chosen))

@@ -5,6 +5,7 @@
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/views/group_status.hpp"
 #include "daemon/cli/framework/views/hotstuff_status.hpp"
+#include "daemon/cli/framework/views/node_metrics.hpp"
 #include "daemon/health/assessment.hpp"
 #include "daemon/health/catalog.hpp"
 #include "daemon/health/cluster_notes.hpp"
@@ -118,6 +119,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     w.number_or_null("revision", r.has_store(), r.revision.value());
     w.number_or_null("keys", r.has_store(), r.keys);
     w.number_or_null("store_bytes", r.has_store(), r.store_bytes);
+    w.number_or_null("store_memory_bytes", r.has_store(), r.store_memory_bytes());
     if (r.memory_bytes != 0) w.number("memory_limit_bytes", r.memory_bytes).number("all_stores_bytes", r.stores_bytes);
     w.number_or_null("disk_bytes", !r.of_keyspace, r.disk_bytes);
     w.text("version", r.version).number("lag", r.lag);
@@ -163,6 +165,17 @@ bool settled(std::span<const client::status_row> rows, const client::verificatio
   return v.at && v.missing.size() == static_cast<std::size_t>(silent);
 }
 
+/// The memory of the stores that packing has made much smaller than their sizes; empty if there are none.
+std::string packed_stores(std::span<const client::status_row> rows) {
+  constexpr std::int64_t saved_bytes_min = std::int64_t{1} << 20;
+  std::string list;
+  for (const client::status_row& r : rows)
+    if (r.has_store() && r.saved_bytes >= saved_bytes_min && r.store_memory_bytes() < r.store_bytes / 10 * 9)
+      list += (list.empty() ? "" : ", ") + size_text(static_cast<double>(r.store_memory_bytes())) + " at " +
+              escaped_text(r.name);
+  return list.empty() ? list : "Similar values are stored once, so the store takes " + list;
+}
+
 coro::task<int> status(command_context* s, bool verified, bool checked) {
   for (const coro::time_point until = s->loop.now() + verify_at_most;;) {
     const auto rows = co_await ask_members(s);
@@ -174,6 +187,7 @@ coro::task<int> status(command_context* s, bool verified, bool checked) {
       const auto is_old = [](const health::condition& c) { return is(c, health::code::archive_old); };
       if (const auto end = health::archive_end_of(*rows); end && std::ranges::none_of(conditions, is_old))
         remark(end->text());
+      if (const std::string line = packed_stores(*rows); !line.empty() && !s->json) remark(line);
       // Programs read each line of standard output as a member.
       if (const client::hotstuff_report* h = health::hotstuff_in(*rows); h != nullptr && !s->json)
         for (std::string& line : hotstuff_lines(*h)) write_message(std::move(line));
@@ -251,36 +265,39 @@ std::string verified_json(std::span<const client::status_row> rows, const client
 }
 
 command_spec status_command() {
-  return {.name = "status",
-          .summary = "print a row for each node of the cluster",
-          .options = {{"verify", "", option_kind::flag,
-                       "compare the members' states: 71 if one differs, 2 if one cannot be compared"},
-                      {"check", "", option_kind::flag, "exit with 2 unless the cluster is healthy"}},
-          .details =
-              "Columns: id (hexadecimal); name; role (leader, follower, candidate, witness, unreachable); leader\n"
-              "(name, or id in JSON); term; commit; applied; revision; keys; store_bytes (approximate memory of the\n"
-              "state and its history, which storage.quota_bytes limits); disk_bytes; version; lag (committed\n"
-              "entries that the node has not applied). The row of an unreachable node ends with the reason. That\n"
-              "begins with 'refused, because' if the node runs, but its handshake fails.\n"
-              "\n"
-              "Narrow terminals show fewer columns. Notes after the table name the conditions that it does not show,\n"
-              "such as a full tenant, a failing archive, or a certificate that expires soon. In JSON, each row has\n"
-              "'conditions'; those of the whole cluster are in the row of the node that answers.\n"
-              "\n"
-              "In a keyspace other than 'default', only the node that answers shows revision, keys and store_bytes.\n"
-              "\n"
-              "With several Raft groups, the table shows the keyspace's group. In 'default', a line names the leaders\n"
-              "of all groups, and JSON has each member's view of them.\n"
-              "\n"
-              "A HotStuff member adds its epoch, view, weights and approvals. There the term is the epoch, and\n"
-              "the rows of the other members are only their word.\n"
-              "\n"
-              "The last line, on standard error, begins with healthy, degraded or unavailable. It says what to do,\n"
-              "and how many failures the cluster survives. Only with --check, the exit code depends on it.\n"
-              "'quorumd health' checks a single node.",
-          .examples = {"quorumd status", "quorumd status --verify",
-                       "quorumd status --endpoint 10.0.0.1:2379,10.0.0.2:2379 --output json"},
-          .run = run_status};
+  return {
+      .name = "status",
+      .summary = "print a row for each node of the cluster",
+      .options = {{"verify", "", option_kind::flag,
+                   "compare the members' states: 71 if one differs, 2 if one cannot be compared"},
+                  {"check", "", option_kind::flag, "exit with 2 unless the cluster is healthy"}},
+      .details =
+          "Columns: id (hexadecimal); name; role (leader, follower, candidate, witness, unreachable); leader\n"
+          "(name, or id in JSON); term; commit; applied; revision; keys; store_bytes (the size of the state and\n"
+          "its history, which storage.quota_bytes limits); disk_bytes; version; lag (committed\n"
+          "entries that the node has not applied). The row of an unreachable node ends with the reason. That\n"
+          "begins with 'refused, because' if the node runs, but its handshake fails.\n"
+          "\n"
+          "Narrow terminals show fewer columns. Notes after the table name the conditions that it does not show,\n"
+          "such as a full tenant, a failing archive, or a certificate that expires soon. In JSON, each row has\n"
+          "'conditions'; those of the whole cluster are in the row of the node that answers.\n"
+          "\n"
+          "A store of similar values takes less memory than store_bytes. A note says so; JSON has store_memory_bytes.\n"
+          "\n"
+          "In a keyspace other than 'default', only the node that answers shows revision, keys and store_bytes.\n"
+          "\n"
+          "With several Raft groups, the table shows the keyspace's group. In 'default', a line names the leaders\n"
+          "of all groups, and JSON has each member's view of them.\n"
+          "\n"
+          "A HotStuff member adds its epoch, view, weights and approvals. There the term is the epoch, and\n"
+          "the rows of the other members are only their word.\n"
+          "\n"
+          "The last line, on standard error, begins with healthy, degraded or unavailable. It says what to do,\n"
+          "and how many failures the cluster survives. Only with --check, the exit code depends on it.\n"
+          "'quorumd health' checks a single node.",
+      .examples = {"quorumd status", "quorumd status --verify",
+                   "quorumd status --endpoint 10.0.0.1:2379,10.0.0.2:2379 --output json"},
+      .run = run_status};
 }
 
 } // namespace quorumd::cli

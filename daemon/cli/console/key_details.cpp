@@ -87,7 +87,7 @@ coro::task<json_result> describe_history(command_context* s, std::string key, re
       w.begin_object();
       append_version(w, v);
       w.text_or_null("time", span_text(page.history->times.of(v.mod_revision)));
-      w.text("preview", escaped_text(v.value.substr(0, preview_bytes)))
+      w.text("preview", escaped_text(v.value.text().substr(0, preview_bytes)))
           .boolean("cut", v.value.size() > preview_bytes)
           .end_object();
       before = v.mod_revision;

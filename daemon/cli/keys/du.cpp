@@ -14,27 +14,38 @@ void add_folder(kv::folder_usage& sum, const kv::folder_usage& part) {
   sum.bytes += part.bytes;
   sum.versions += part.versions;
   sum.history_bytes += part.history_bytes;
+  sum.saved_bytes += part.saved_bytes;
+}
+
+std::uint64_t memory_bytes_of(const kv::folder_usage& f) {
+  return kv::less_saved(f.bytes + f.history_bytes, f.saved_bytes);
 }
 
 std::string usage_json(std::span<const kv::folder_usage> rows, const kv::folder_usage& total) {
   json_writer w;
   const auto begin = [&w](const kv::folder_usage& f) -> json_writer& {
     w.begin_object().bytes("prefix", f.prefix).number("keys", f.keys).number("bytes", f.bytes);
-    return w.number("versions", f.versions).number("history_bytes", f.history_bytes);
+    return w.number("versions", f.versions)
+        .number("history_bytes", f.history_bytes)
+        .number("memory_bytes", memory_bytes_of(f));
   };
   begin(total).key("folders").begin_array();
   for (const kv::folder_usage& f : rows) begin(f).end_object();
   return w.end_array().end_object().line();
 }
 
-std::string usage_table(std::span<const kv::folder_usage> rows, const kv::folder_usage& total) {
-  std::vector<std::vector<std::string>> cells{{"KEYS", "SIZE", "VERSIONS", "HISTORY", "PREFIX"}};
+/// Scripts rely on the usual columns.
+std::string usage_table(std::span<const kv::folder_usage> rows, const kv::folder_usage& total, bool with_memory) {
+  std::vector<std::vector<std::string>> cells{{"KEYS", "SIZE", "VERSIONS", "HISTORY", "MEMORY", "PREFIX"}};
   const auto add = [&cells](const kv::folder_usage& f, const std::string& name) {
     cells.push_back({grouped(f.keys), size_text(static_cast<double>(f.bytes)), grouped(f.versions),
-                     size_text(static_cast<double>(f.history_bytes)), name});
+                     size_text(static_cast<double>(f.history_bytes)),
+                     size_text(static_cast<double>(memory_bytes_of(f))), name});
   };
   for (const kv::folder_usage& f : rows) add(f, f.prefix.empty() ? "(other keys)" : escaped_text(f.prefix));
   add(total, "(total)");
+  if (!with_memory)
+    for (std::vector<std::string>& line : cells) line.erase(line.end() - 2);
   return in_columns(cells);
 }
 
@@ -67,7 +78,11 @@ coro::task<int> show_usage(command_context* s, const invocation* in) {
   for (const auto& [name, sum] : sums) rows.emplace_back(sum).prefix = name;
   std::ranges::stable_sort(rows, std::greater(), [](const kv::folder_usage& f) { return f.bytes + f.history_bytes; });
   rows.resize(std::min<std::uint64_t>(rows.size(), in->count("limit", UINT64_MAX)));
-  co_return print(s->json ? usage_json(rows, total) : usage_table(rows, total));
+  const int code = print(s->json ? usage_json(rows, total) : usage_table(rows, total, in->has("memory")));
+  if (!s->json && !in->has("memory") && memory_bytes_of(total) < (total.bytes + total.history_bytes) / 10 * 9)
+    remark("Similar values are stored once, so all this takes " +
+           size_text(static_cast<double>(memory_bytes_of(total))) + " of memory. --memory shows that for each prefix");
+  co_return code;
 }
 
 int run_du(const invocation& in) {
@@ -82,10 +97,13 @@ command_spec du_command() {
           .arguments = {{.name = "PREFIX", .optional = true}},
           .options = {{"depth", "1", option_kind::count, "levels of folders below PREFIX"},
                       {"limit", "N", option_kind::positive, "show only the N largest"},
+                      {"memory", "", option_kind::flag, "add the column MEMORY"},
                       {"stale", "", option_kind::flag, "read the asked node's own state, which may lag"}},
-          .details = "Slashes separate folders. Each key counts in one row, and the largest row comes first. SIZE and\n"
-                     "HISTORY are the memory that the quota counts; a compaction frees HISTORY. It needs the right to\n"
-                     "read the prefix. Writes continue meanwhile, so the figures are not those of one revision.",
+          .details =
+              "Slashes separate folders. Each key counts in one row, and the largest row comes first. SIZE and\n"
+              "HISTORY are what the quota counts; a compaction frees HISTORY. MEMORY is what both take in the member\n"
+              "that answers, which stores similar values once. It needs the right to read the prefix. Writes\n"
+              "continue meanwhile, so the figures are not those of one revision.",
           .examples = {"quorumd du", "quorumd du /registry/ --depth 2 --limit 10"},
           .run = run_du};
 }

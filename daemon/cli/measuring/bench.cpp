@@ -3,6 +3,7 @@
 #include "coro/task_group.hpp"
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/progress_bar.hpp"
+#include "daemon/kv/value_delta.hpp"
 
 #include <algorithm>
 #include <array>
@@ -137,6 +138,14 @@ class bench_driver {
     }
   }
 
+  /// The store would keep similar values once, and so need far less memory than the sizes say.
+  void renew_value() {
+    for (std::size_t at = 0; at + 8 <= value_.size(); at += 8) {
+      const std::uint64_t letters = (random_.next() & 0x3f3f3f3f3f3f3f3fU) + 0x2121212121212121U;
+      std::memcpy(&value_[at], &letters, sizeof letters);
+    }
+  }
+
   void start(std::uint64_t number, std::uint64_t slot) {
     const std::uint64_t dice = random_.next();
     const std::uint64_t which = run_.loading ? number : dice % run_.options.key_space;
@@ -148,6 +157,7 @@ class bench_driver {
     bool sent = false;
     const coro::time_point deadline = operations_[slot].deadline;
     if (put) {
+      if (kv::is_packable(value_.size())) renew_value();
       std::memcpy(value_.data(), &dice, std::min(sizeof dice, value_.size()));
       sent = client_.submit(kv::command(kv::put{.key = key_view, .value = value_}), deadline, slot);
     } else {
@@ -302,7 +312,7 @@ command_spec bench_command() {
           .arguments = {{"put|get|mixed"}},
           .options = {{"clients", "N", option_kind::positive, "operations in flight at a time (default 64)"},
                       {"total", "N", option_kind::positive, "operations to measure (default 100000)"},
-                      {"value-size", "B", option_kind::count, "bytes of a value (default 256)"},
+                      {"value-size", "B", option_kind::count, "bytes of a random value (default 256)"},
                       {"connections", "C", option_kind::positive, "connections for these clients (default 1)"},
                       {"key-space", "K", option_kind::positive, "different keys, chosen at random (default 10000)"},
                       {"warmup", "N", option_kind::count, "operations before the measurement (default 0)"},

@@ -13,7 +13,8 @@ std::size_t item_words(const key_value_view& k) {
 
 void fill_item(schema::KeyValue::Builder to, const key_value_view& k) {
   to.setKey(data(k.key));
-  if (!k.value.empty()) to.setValue(data(k.value));
+  if (!k.value.empty())
+    k.value.copy_to(reinterpret_cast<char*>(to.initValue(static_cast<unsigned>(k.value.size())).begin()));
   to.setCreateRevision(k.create_revision.value());
   to.setModRevision(k.mod_revision.value());
   to.setVersion(k.version);

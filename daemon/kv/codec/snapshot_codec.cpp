@@ -6,6 +6,7 @@
 #include "wire/message_build.hpp"
 #include "wire/message_read.hpp"
 
+#include <absl/container/flat_hash_map.h>
 #include <algorithm>
 #include <array>
 #include <string>
@@ -70,7 +71,7 @@ std::vector<timeline> read_timelines(capnp::List<schema::SnapshotTimeline>::Read
   return all;
 }
 
-void fill_record(schema::SnapshotRecord::Builder to, const record_view& r) {
+void fill_record(schema::SnapshotRecord::Builder to, const record_view& r, std::uint32_t base) {
   to.setKey(data(r.key));
   if (!r.value.empty()) to.setValue(data(r.value));
   to.setCreateRevision(r.create_revision.value());
@@ -78,17 +79,57 @@ void fill_record(schema::SnapshotRecord::Builder to, const record_view& r) {
   to.setSub(r.sub);
   to.setVersion(r.version);
   to.setLease(r.lease.value());
+  to.setBase(base);
 }
 
-record_view read_record(schema::SnapshotRecord::Reader from) {
+record_view read_record(schema::SnapshotRecord::Reader from, std::span<const std::string_view> bases) {
+  const std::size_t base = bases.empty() ? 0 : from.getBase(); // earlier versions ignore the field in `records`
+  require(base <= bases.size(), codec_errc::malformed, "a record names a base that its block lacks");
   return {.key = view(from.getKey()),
           .value = view(from.getValue()),
           .create_revision = number<revision>(from.getCreateRevision()),
           .mod_revision = number<revision>(from.getModRevision()),
           .sub = from.getSub(),
           .version = from.getVersion(),
-          .lease = lease_id(from.getLease())};
+          .lease = lease_id(from.getLease()),
+          .base = base == 0 ? std::string_view() : bases[base - 1]};
 }
+
+/// Merges the two lists of a section of so many bytes.
+void read_records(const auto& from, std::span<const std::string_view> bases, std::size_t body_bytes,
+                  std::vector<record_view>& out) {
+  const auto list = from.getRecords();
+  const auto floor = from.getFloorDeletions();
+  const std::size_t count = std::size_t{list.size()} + floor.size();
+  require(count <= body_bytes / word_bytes, codec_errc::count, "a block has more records than fit it");
+  std::vector<record_view> deletions;
+  for (const schema::SnapshotRecord::Reader r : floor) deletions.push_back(read_record(r, bases));
+  out.reserve(count);
+  auto deletion = deletions.begin(); // each is the first version of its key
+  for (const schema::SnapshotRecord::Reader r : list) {
+    const record_view next = read_record(r, bases);
+    while (deletion != deletions.end() && deletion->key <= next.key) out.push_back(*deletion++);
+    out.push_back(next);
+  }
+  out.insert(out.end(), deletion, deletions.end());
+}
+
+/// The bases of some records, numbered from 1 in the order of their first use.
+class base_list {
+ public:
+  explicit base_list(std::span<const record_view> records) {
+    for (const record_view& r : records)
+      if (!r.base.empty() && numbers_.try_emplace(r.base.data(), all_.size() + 1).second) all_.push_back(r.base);
+  }
+  [[nodiscard]] std::span<const std::string_view> all() const { return all_; }
+  [[nodiscard]] std::uint32_t number_of(const record_view& r) const {
+    return r.base.empty() ? 0 : numbers_.at(r.base.data());
+  }
+
+ private:
+  std::vector<std::string_view> all_;
+  absl::flat_hash_map<const void*, std::uint32_t> numbers_;
+};
 
 // --- a session ---
 
@@ -246,7 +287,7 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
     const bool state = kind == static_cast<std::uint16_t>(snapshot_section::state);
     const bool settings = kind == static_cast<std::uint16_t>(snapshot_section::settings);
     if (kind < static_cast<std::uint16_t>(snapshot_section::state) ||
-        kind > static_cast<std::uint16_t>(snapshot_section::keyspace) || version < snapshot_section_version ||
+        kind > static_cast<std::uint16_t>(snapshot_section::packed_records) || version < snapshot_section_version ||
         version > (settings ? snapshot_settings_version
                    : state  ? snapshot_state_version
                             : snapshot_section_version))
@@ -285,6 +326,26 @@ decoded<snapshot_keyspace> decode_snapshot_keyspace(std::span<const std::byte> b
     require(body.size() == 16, codec_errc::malformed, "the head of a keyspace has a wrong length");
     return snapshot_keyspace{.id = number<keyspace_id>(load_le<std::uint64_t>(body.data())),
                              .index_offset = number<log_index>(load_le<std::uint64_t>(body.data() + 8)).value()};
+  });
+}
+
+void encode_snapshot_packing(byte_buffer& out, const packing_savings& s) {
+  std::array<std::byte, 16> body{};
+  store_le(body.data(), static_cast<std::uint64_t>(s.live_bytes));
+  store_le(body.data() + 8, static_cast<std::uint64_t>(s.history_bytes));
+  encode_snapshot_section(out, snapshot_section::packing, body);
+}
+
+decoded<packing_savings> decode_snapshot_packing(std::span<const std::byte> body) {
+  return decoding([&] {
+    require(body.size() == 16, codec_errc::malformed, "the savings of packing have a wrong length");
+    const auto figure = [&](std::size_t at) {
+      const auto bytes = static_cast<std::int64_t>(load_le<std::uint64_t>(body.data() + at));
+      require(bytes >= -saved_bytes_max && bytes <= saved_bytes_max, codec_errc::malformed,
+              "the savings of packing are too large");
+      return bytes;
+    };
+    return packing_savings{.live_bytes = figure(0), .history_bytes = figure(8)};
   });
 }
 
@@ -399,38 +460,48 @@ void encode_snapshot_records(byte_buffer& out, std::span<const record_view> reco
   };
   const auto deletions = static_cast<unsigned>(std::ranges::count_if(records, is_floor_deletion));
   const auto others = static_cast<unsigned>(records.size()) - deletions;
-  std::size_t words = root_words<schema::SnapshotRecords> + list_words<schema::SnapshotRecord>(others) +
+  const base_list bases(records);
+  std::size_t words = root_words<schema::SnapshotPackedRecords> + list_words<schema::SnapshotRecord>(others) +
                       list_words<schema::SnapshotRecord>(deletions);
   for (const record_view& r : records) words += data_words(r.key.size()) + data_words(r.value.size());
+  for (const std::string_view base : bases.all()) words += 1 + data_words(base.size());
   const auto fill_list = [&](auto list, bool with_deletions) {
     unsigned i = 0;
     for (const record_view& r : records)
-      if (is_floor_deletion(r) == with_deletions) fill_record(list[i++], r);
+      if (is_floor_deletion(r) == with_deletions) fill_record(list[i++], r, bases.number_of(r));
   };
-  append_message<schema::SnapshotRecords>(out, snapshot_section::records, words,
-                                          [&](schema::SnapshotRecords::Builder to) {
-                                            fill_list(to.initRecords(others), false);
-                                            if (deletions != 0) fill_list(to.initFloorDeletions(deletions), true);
-                                          });
+  const auto fill_lists = [&](auto to) {
+    fill_list(to.initRecords(others), false);
+    if (deletions != 0) fill_list(to.initFloorDeletions(deletions), true);
+  };
+  const auto fill_with_bases = [&](schema::SnapshotPackedRecords::Builder to) {
+    auto list = to.initBases(static_cast<unsigned>(bases.all().size()));
+    for (unsigned i = 0; i < list.size(); ++i) list.set(i, data(bases.all()[i]));
+    fill_lists(to);
+  };
+  if (bases.all().empty())
+    append_message<schema::SnapshotRecords>(out, snapshot_section::records, words, fill_lists);
+  else
+    append_message<schema::SnapshotPackedRecords>(out, snapshot_section::packed_records, words, fill_with_bases);
 }
 
 decoded<void> decode_snapshot_records(std::span<const std::byte> body, std::vector<record_view>& out) {
   out.clear();
-  return decode_segment<schema::SnapshotRecords>(body, nesting_max, [&](schema::SnapshotRecords::Reader from) {
-    const auto list = from.getRecords();
-    const auto floor = from.getFloorDeletions();
-    const std::size_t count = std::size_t{list.size()} + floor.size();
-    require(count <= body.size() / word_bytes, codec_errc::count, "a block has more records than fit it");
-    std::vector<record_view> deletions;
-    for (const schema::SnapshotRecord::Reader r : floor) deletions.push_back(read_record(r));
-    out.reserve(count);
-    auto deletion = deletions.begin(); // each is the first version of its key
-    for (const schema::SnapshotRecord::Reader r : list) {
-      const record_view next = read_record(r);
-      while (deletion != deletions.end() && deletion->key <= next.key) out.push_back(*deletion++);
-      out.push_back(next);
-    }
-    out.insert(out.end(), deletion, deletions.end());
+  return decode_segment<schema::SnapshotRecords>(
+      body, nesting_max, [&](schema::SnapshotRecords::Reader from) { read_records(from, {}, body.size(), out); });
+}
+
+decoded<void> decode_snapshot_packed_records(std::span<const std::byte> body, std::vector<record_view>& out) {
+  out.clear();
+  using root = schema::SnapshotPackedRecords;
+  return decode_segment<root>(body, nesting_max, [&](root::Reader from) {
+    const auto list = from.getBases();
+    require(list.size() != 0 && list.size() <= body.size() / packed_bytes_min, codec_errc::count,
+            "a block has no bases, or more than fit it");
+    std::vector<std::string_view> bases;
+    for (const auto base : list)
+      require(is_packable(bases.emplace_back(view(base)).size()), codec_errc::malformed, "a base has a wrong size");
+    read_records(from, bases, body.size(), out);
   });
 }
 

@@ -83,6 +83,7 @@ client::status_row replica_health::row() const {
                        .accepting = resources_.wal.accepting_puts(),
                        .store_bytes = store.stored_bytes(),
                        .history_bytes = store.history_bytes(),
+                       .saved_bytes = store.savings().all_bytes(),
                        .settings = store.settings(),
                        .marks = machine_.queues().marks(),
                        .speaks = client::protocol_level,

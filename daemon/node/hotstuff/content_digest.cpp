@@ -70,6 +70,8 @@ void content_digest::fold(stream& s, bool all) {
 }
 
 storage::result<bool> content_digest::read_on(storage::snapshot_reader& file, std::size_t bytes_max) {
+  if (file.info().is_packed) // a Byzantine member could make this one decompress terabytes
+    return storage::error(storage::error_code::corrupt, file.path(), "no charter allows a packed snapshot");
   std::vector<std::byte> block;
   for (const std::uint64_t until = file.position() + bytes_max; file.position() < until;) {
     const storage::result<bool> more = file.next(block);

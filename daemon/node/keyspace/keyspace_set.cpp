@@ -130,10 +130,12 @@ void keyspace_set::maintain_memory() {
   queues_.count_memory();
   const bool is_short = queues_.memory().heap().is_short();
   const std::uint64_t most = context_.log.serving_term() ? queues_.memory().history_bytes_max() : UINT64_MAX;
-  if (most >= queues_.stored_bytes() && !is_short) return;
+  if (most >= queues_.memory_bytes() && !is_short) return;
   each([&](keyspace& k) { // an idle keyspace frees nothing by itself
     const kv::store& s = k.store();
-    if (s.history_bytes() > most || (is_short && (s.is_pinned() || s.retained() != s.compacted()))) turns_.wake(k);
+    if (s.history_bytes() > queues_.memory().plain_history_bytes(s, most) ||
+        (is_short && (s.is_pinned() || s.retained() != s.compacted())))
+      turns_.wake(k);
   });
 }
 

@@ -47,6 +47,7 @@ class applier {
     std::unique_ptr<kv::store> store;
     membership members;
     std::vector<tenant_store> tenants{}; ///< ascending. They only travel with the state: no applier holds any
+    bool is_packed = false;              ///< it comes from a packed snapshot
   };
 
   applier(state s, bool witness, pending_table& pending, sink_set& sinks, observer& o, kv::watch_hub_options w = {})
@@ -98,6 +99,8 @@ class applier {
   /// Whether it also does so for a member's memory limit. Rules decide alike on all members, so they know no such
   /// limit.
   [[nodiscard]] bool compacts_for_memory() const { return rules_ == nullptr; }
+  /// Whether the snapshot that was loaded last is packed.
+  [[nodiscard]] bool began_packed() const { return state_.is_packed; }
   /// Gives the state away. Nothing but the destructor may follow.
   [[nodiscard]] state release() { return std::move(state_); }
 

@@ -56,16 +56,37 @@ void apply_queues::remove(kv::keyspace_id id) {
   stored_bytes_ -= q.stored_bytes;
   history_bytes_ -= q.history_bytes;
   account_bytes_ -= q.account_bytes;
+  saved_ = saved_ - q.saved;
   others_.erase(id);
+}
+
+kv::packing_savings apply_queues::savings() const {
+  return memory_->counted(root_.state->store().savings() + saved_);
+}
+
+std::uint64_t apply_queues::memory_bytes() const {
+  return kv::less_saved(stored_bytes(), savings().all_bytes());
 }
 
 void apply_queues::count_memory() {
   const applier& root = *root_.state;
-  const std::uint64_t history = root.compacts_for_memory() ? root.store().history_bytes() + history_bytes_ : 0;
+  const std::uint64_t plain = stored_bytes();
+  if (plain != counted_.plain_bytes) memory_->plain_resized(counted_.plain_bytes, plain);
+  snapshot_format_choice& format = memory_->format();
+  if (!format.is_packed() && (root.began_packed() || (format.is_undecided() && !memory_->fits_memory_plain())))
+    format.stores_were_packed(memory_->fits_plain());
+  const kv::packing_savings saved = savings();
+  const std::uint64_t all = kv::less_saved(plain, saved.all_bytes());
+  const std::uint64_t history =
+      root.compacts_for_memory()
+          ? std::min(all, kv::less_saved(root.store().history_bytes() + history_bytes_, saved.history_bytes))
+          : 0;
   const std::uint64_t besides =
       root.store().accounts().bytes() + account_bytes_ + others_.size() * empty_keyspace_bytes;
-  const usage now{
-      .live_bytes = stored_bytes() - history + besides, .history_bytes = history, .stores = 1 + others_.size()};
+  const usage now{.live_bytes = all - history + besides,
+                  .history_bytes = history,
+                  .plain_bytes = plain,
+                  .stores = 1 + others_.size()};
   const usage before = std::exchange(counted_, now);
   if (now.live_bytes != before.live_bytes) memory_->resized(before.live_bytes, now.live_bytes);
   if (history != before.history_bytes) memory_->history_resized(before.history_bytes, history);
@@ -206,6 +227,8 @@ void apply_queues::count(queue& q) {
     history_bytes_ += q.history_bytes;
     account_bytes_ -= std::exchange(q.account_bytes, q.state->store().accounts().bytes());
     account_bytes_ += q.account_bytes;
+    saved_ = saved_ - std::exchange(q.saved, q.state->store().savings());
+    saved_ = saved_ + q.saved;
   }
   if (!q.state->drained()) return;
   q.busy = false;

@@ -94,6 +94,8 @@ class apply_queues {
   /// Bytes in all queues; 0 without a catalog.
   [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
   [[nodiscard]] std::uint64_t stored_bytes() const { return root_.state->store().stored_bytes() + stored_bytes_; }
+  /// stored_bytes() as the budget counts it. A snapshot has at most about that size.
+  [[nodiscard]] std::uint64_t memory_bytes() const;
   [[nodiscard]] memory_budget& memory() const { return *memory_; }
   /// As applier::marks(), with the sum of all keyspaces' hashes.
   [[nodiscard]] std::vector<client::state_mark> marks() const;
@@ -118,11 +120,13 @@ class apply_queues {
     std::uint64_t stored_bytes = 0;
     std::uint64_t history_bytes = 0;
     std::uint64_t account_bytes = 0;
+    kv::packing_savings saved{};
     std::optional<kv::timeline_id> timeline{}; ///< the group's, when its present store last began one
   };
   struct usage {
     std::uint64_t live_bytes = 0;
     std::uint64_t history_bytes = 0;
+    std::uint64_t plain_bytes = 0;
     std::uint64_t stores = 0;
   };
   struct open_mark {
@@ -134,6 +138,8 @@ class apply_queues {
     const std::uint64_t limit = memory_->heap().limit();
     return queued_bytes_ < queued_bytes_max && (limit == 0 || queued_bytes_ <= limit / 32);
   }
+  /// Of all keyspaces, as the budget counts them.
+  [[nodiscard]] kv::packing_savings savings() const;
   void route(entry e);
   void begin_timeline(const entry& leader_start);
   void pass_timeline(queue& q);
@@ -163,6 +169,7 @@ class apply_queues {
   std::uint64_t stored_bytes_ = 0;  ///< without the root keyspace
   std::uint64_t history_bytes_ = 0; ///< a part of stored_bytes_
   std::uint64_t account_bytes_ = 0; ///< without the root keyspace
+  kv::packing_savings saved_;       ///< likewise
   std::uint64_t idle_hash_ = 0;     ///< the sum over the queues that are not busy
   std::deque<std::shared_ptr<open_mark>> marks_;
 };

@@ -85,7 +85,7 @@ std::vector<std::string> catalog::certificates() const {
 std::size_t catalog::groups() const {
   const auto stored = get(groups_key);
   if (!stored || stored->value.size() != 1) return 0;
-  return std::min<std::size_t>(static_cast<unsigned char>(stored->value.front()), wire::groups_max);
+  return std::min<std::size_t>(static_cast<unsigned char>(stored->value.text().front()), wire::groups_max);
 }
 
 bool catalog::has_created(kv::keyspace_id id) const {

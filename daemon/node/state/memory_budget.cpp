@@ -22,6 +22,20 @@ void memory_budget::set_short_peer(const std::string& member, coro::time_point n
   has_exhausted_peer_ = !member.empty() && now >= peer_exhausted_at_;
 }
 
+kv::packing_savings memory_budget::counted(const kv::packing_savings& s) const {
+  if (format_.is_packed()) return s;
+  return {.live_bytes = std::min<std::int64_t>(s.live_bytes + std::max<std::int64_t>(s.history_bytes, 0), 0),
+          .history_bytes = std::min<std::int64_t>(s.history_bytes, 0)};
+}
+
+std::uint64_t memory_budget::plain_history_bytes(const kv::store& s, std::uint64_t bytes) const {
+  const std::int64_t saved = counted(s.savings()).history_bytes;
+  if (saved == 0 || bytes == UINT64_MAX) return bytes;
+  const auto plain = static_cast<double>(s.history_bytes());
+  const double scaled = static_cast<double>(bytes) * plain / std::max(plain - static_cast<double>(saved), 1.0);
+  return static_cast<std::uint64_t>(std::min(scaled, 0x1p63));
+}
+
 /// A replay may take half of the heap beyond the capacity. Half of that margin is divided among the groups evenly, and
 /// half by their sizes. So some group exceeds its share if the sum does, and no large snapshot is taken for little
 /// gain.

@@ -48,6 +48,7 @@ struct FolderUsage {  # see kv::folder_usage
   bytes @2 :UInt64;
   versions @3 :UInt64;
   historyBytes @4 :UInt64;
+  savedBytes @5 :Int64;
 }
 
 struct Usage {
@@ -346,7 +347,7 @@ struct StatusRow {
   refused @34 :Bool;  # with `error`: the node runs, but the handshake with it fails
   split @35 :Text;  # the split that the node has met; with `error`: its split from the collecting node
   memoryBytes @36 :UInt64;  # its memory limit; 0: none
-  storesBytes @37 :UInt64;  # storeBytes of all keyspaces together
+  storesBytes @37 :UInt64;  # all keyspaces together, as its memory limit counts them
   memoryAlarm @38 :Text;  # why puts are refused for the memory of a member; empty if they are not
   unreached @39 :List(UInt64);  # the voters that it dials without success
   soleCopy @40 :Bool;  # it leads a group, and has committed entries that no other voter with data holds
@@ -364,6 +365,7 @@ struct StatusRow {
   memoryShort @52 :Bool;  # its own heap is near its memory limit
   reported @53 :List(Condition);  # by its features
   assessed @54 :List(Condition);  # the cluster's; null except in the row of the member that has collected the rows
+  savedBytes @55 :Int64;  # packing makes its store so much smaller in memory than storeBytes
 }
 
 struct Condition {  # see client::condition

@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <random>
 
 namespace quorumd::storage::test {
 
@@ -88,6 +89,55 @@ result<snapshot_file> finish(snapshot_receiver& to) {
 }
 
 } // namespace
+
+TEST_CASE("a packed snapshot compresses the blocks that shrink, and gives all of them back") {
+  testing::memory_files files;
+  REQUIRE(files.make_directory("/data").has_value());
+  snapshot_info info = info_at(10);
+  info.is_packed = true;
+  info.plain_bytes = std::uint64_t{30} << 30U;
+  std::vector<std::byte> noise(100'000);
+  std::mt19937 random(1);
+  for (std::byte& b : noise) b = static_cast<std::byte>(random());
+  std::vector<std::byte> like_a_frame = noise;
+  store_le<std::uint32_t>(like_a_frame.data(), 0xFD2FB528);
+  const std::vector blocks{block_of(1, snapshot_block_max), noise, like_a_frame, block_of(2, 1)};
+  const auto writer = snapshot_writer::create(files, snapshots_at, info).value();
+  for (const auto& b : blocks) REQUIRE(writer->append(b).has_value());
+  const snapshot_file made = writer->finish().value();
+  CHECK(made.bytes < 2 * noise.size() + 10'000);
+
+  const auto reader = snapshot_reader::open(files, made.path).value();
+  CHECK(reader->info() == info);
+  CHECK(reader->verify().has_value());
+  std::vector<std::byte> block;
+  for (const auto& b : blocks) {
+    REQUIRE(reader->next(block).value());
+    CHECK((block == b));
+  }
+  CHECK(reader->decompressed_position() > snapshot_block_max + 2 * noise.size());
+  CHECK_FALSE(reader->next(block).value());
+}
+
+TEST_CASE("a frame that is cut short or claims too much is refused") {
+  block_compressor compressor;
+  const auto frame_of = [&](std::size_t bytes) {
+    const std::vector<std::byte> block = block_of(1, bytes);
+    const std::span<const std::byte> frame = compressor.compress(block);
+    return std::vector(frame.begin(), frame.end());
+  };
+  std::vector<std::byte> frame = frame_of(50'000);
+  SUBCASE("cut short") {
+    frame.pop_back();
+  }
+  SUBCASE("only its magic number") {
+    frame.resize(4);
+  }
+  SUBCASE("too large") {
+    frame = frame_of(snapshot_block_max + 1);
+  }
+  CHECK_FALSE(block_decompressor().decompress(frame));
+}
 
 // The snapshot is larger than the writer's buffer.
 TEST_CASE("a snapshot is written, published and read back") {

@@ -3,6 +3,7 @@
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"
 #include "tests/support/memory_files.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -84,8 +85,7 @@ std::string copy_all(node_rig& rig, const snapshot_answer& opened) {
 TEST_CASE("a snapshot is copied in pieces, and has everything that was acknowledged before") {
   node_rig rig(with(1));
   wait_until_recorded(rig);
-  const std::string large(600'000, 'x');
-  for (int i = 0; i < 6; ++i) put(rig, "key" + std::to_string(i), large + std::to_string(i));
+  for (int i = 0; i < 6; ++i) put(rig, "key" + std::to_string(i), quorumd::testing::noise(600'000, i));
   const snapshot_answer first = open_one(rig);
   CHECK(first.total > 3 * client::snapshot_piece_max);
   // A newer snapshot replaces this one, which stays readable.
@@ -133,7 +133,7 @@ TEST_CASE("pieces that nobody reads are bounded") {
   node_rig::options o = with(1);
   o.clients.session.queue_bytes_max = queue;
   node_rig rig(o);
-  put(rig, "large", std::string(1'200'000, 'x'));
+  put(rig, "large", quorumd::testing::noise(1'200'000, 0));
   const snapshot_answer opened = open_one(rig);
   wire::byte_buffer out;
   for (std::uint64_t id = 1; id <= 20'000; ++id)

@@ -58,7 +58,8 @@ TEST_CASE("status json") {
   assessed[0].assessed = {{.code = "member_unreachable", .member = "n2", .title = "T", .text = "X", .since_ms = 7}};
   CHECK(status_json(assessed) ==
         R"([{"id":"00000000000000ab","name":"n1","role":"leader","leader":"00000000000000ab","term":2,"commit":10,)"
-        R"("applied":9,"revision":5,"keys":4,"store_bytes":512,"disk_bytes":4096,"version":"0.1.0","lag":1,)"
+        R"("applied":9,"revision":5,"keys":4,"store_bytes":512,"store_memory_bytes":512,)"
+        R"("disk_bytes":4096,"version":"0.1.0","lag":1,)"
         R"("quota_bytes":0,"nearly_full":false,"speaks":1,"conditions":[]},)"
         R"({"id":"00000000000000cd","name":"n2","role":"unreachable","leader":null,"term":null,"commit":null,)"
         R"("applied":null,"revision":null,"keys":null,"store_bytes":null,"disk_bytes":null,"version":null,"lag":null,)"

@@ -64,11 +64,12 @@ range_reply model::read(const range_request& r, std::uint64_t at, std::uint64_t 
   all.erase(out, all.end());
   const auto sort_by = [&](auto member) {
     std::stable_sort(all.begin(), all.end(), [&](const key_value_view& a, const key_value_view& b) {
-      return r.order == sort_order::descend ? b.*member < a.*member : a.*member < b.*member;
+      const auto of = [&](const key_value_view& kv) { return std::invoke(member, kv); };
+      return r.order == sort_order::descend ? of(b) < of(a) : of(a) < of(b);
     });
   };
   if (r.target == sort_target::key) sort_by(&key_value_view::key);
-  if (r.target == sort_target::value) sort_by(&key_value_view::value);
+  if (r.target == sort_target::value) sort_by([](const key_value_view& kv) { return kv.value.text(); });
   if (r.target == sort_target::version) sort_by(&key_value_view::version);
   if (r.target == sort_target::create) sort_by(&key_value_view::create_revision);
   if (r.target == sort_target::mod) sort_by(&key_value_view::mod_revision);

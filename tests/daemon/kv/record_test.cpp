@@ -43,7 +43,7 @@ TEST_CASE("a record keeps any number of versions in order") {
       REQUIRE(r->size() == expected.size());
       for (std::size_t i = 0; i < expected.size(); ++i) {
         REQUIRE((*r)[i].mod.value() == expected[i]);
-        REQUIRE((*r)[i].value() == std::to_string(expected[i]));
+        REQUIRE((*r)[i].stored() == std::to_string(expected[i]));
       }
       if (!expected.empty()) CHECK(r->at(revision(expected.front()))->number() == expected.front());
     }
@@ -60,10 +60,10 @@ TEST_CASE("a version returns its parts and its hash, whatever the size of its va
         const version::owner v = version::make(parts, version_hash("key", parts));
         REQUIRE(v->create() == parts.create);
         REQUIRE(v->number() == number);
-        REQUIRE(v->value() == value);
+        REQUIRE(v->stored() == value);
         REQUIRE(v->lease() == lease);
         REQUIRE(v->hash("key") == version_hash("key", parts));
-        REQUIRE(version_hash("key", v->parts()) == version_hash("key", parts));
+        REQUIRE(version_hash("key", v->parts(v->stored())) == version_hash("key", parts));
       }
 }
 

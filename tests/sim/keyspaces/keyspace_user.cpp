@@ -126,7 +126,8 @@ coro::task<void> keyspace_user::write(bool compares) {
 
 void keyspace_user::check(const kv::key_value_view& v) {
   if (v.version == 0) return;
-  if (!v.value.starts_with(keyspace_ + "#")) return complain("the key " + std::string(v.key) + " has a foreign value");
+  if (!v.value.text().starts_with(keyspace_ + "#"))
+    return complain("the key " + std::string(v.key) + " has a foreign value");
   if (v.key.starts_with(register_prefix)) complain(history().shown(v.key, v.mod_revision, v.value));
 }
 

@@ -82,6 +82,7 @@ void raft_member::snapshot_taken(log_index index, std::uint64_t) {
   ++counters_[counter::snapshots_taken];
   look_at_files();
   if (host.crashed) return;
+  if (state().began_packed() && state().store().savings().all_bytes() > 0) ++counters_[counter::packed_stores_reloaded];
   if (the_raft().core().persisted_index() < index) ++counters_[counter::snapshots_ahead];
   const auto taken = storage::open_newest_snapshot(host.disk.memory(), "/data/snapshots", group_id(1));
   if (!taken) return cluster_.complain(name_of(id) + " cannot read its own snapshot: " + taken.error().message());

@@ -4,6 +4,7 @@
 
 #include "consensus/types/capacity.hpp"
 #include "rpc.pb.h"
+#include "tests/sim/values.hpp"
 
 #include <algorithm>
 #include <array>
@@ -23,7 +24,12 @@ void other_settings::begin() {
   const plan& p = cluster_.the_plan();
   if (random_.fork(0).coin() && std::ranges::count(cluster_.with_data(), member_) != 0) {
     // Only the charter bounds the history of HotStuff.
-    const std::uint64_t yielding = p.charter ? 0 : cluster_.the_node(member_).the_keyspace().store().history_bytes();
+    node::node& n = cluster_.the_node(member_);
+    const kv::store& s = n.the_keyspace().store();
+    const std::uint64_t yielding =
+        p.charter ? 0
+                  : kv::less_saved(s.history_bytes(),
+                                   replicas_of(n).front().group.queues().memory().counted(s.savings()).history_bytes);
     memory_bytes_ = 3 * (stored_bytes() - yielding + spare_memory_bytes);
   }
   cluster_.add_listener(*this);
@@ -50,6 +56,7 @@ void other_settings::configure(node::node_options& o) {
   g.snapshots.every_entries = p.between(g.snapshots.every_entries / 2, 4 * g.snapshots.every_entries);
   g.snapshots.trailing_entries = p.below(100);
   g.transfers.pack = p.coin();
+  if (p.fork(1).coin()) o.hidden_features |= wire::feature_packed_snapshots; // storage.snapshot_format
   g.groups = p.between(1, 4);
   // The stored settings stay in force.
   g.initial.keep_revisions = p.between(1, 100);
@@ -65,7 +72,7 @@ std::uint64_t other_settings::stored_bytes() const {
   node::node& n = cluster_.the_node(member_);
   if (cluster_.the_plan().charter) return n.the_keyspace().store().stored_bytes();
   std::uint64_t sum = 0;
-  for (const replica& r : replicas_of(n)) sum += r.group.queues().stored_bytes();
+  for (const replica& r : replicas_of(n)) sum += r.group.queues().memory_bytes();
   return sum;
 }
 
@@ -96,10 +103,13 @@ coro::task<void> other_settings::overfill() {
   channel by(host_, channel::to_default(cluster_, at));
   const bool rewrites = p.coin();
   pb::PutRequest put;
-  put.set_value(std::string(ballast_bytes, 'm'));
+
   pb::PutResponse written;
   for (std::uint64_t n = 0; n != spare_memory_bytes / ballast_bytes * 3 / 2; ++n) {
     put.set_key("ballast/" + std::to_string(rewrites ? 0 : n));
+    put.clear_value();
+    (cluster_.the_plan().load.similar_values ? pad_similarly : pad_randomly)(*put.mutable_value(), ballast_bytes,
+                                                                             p.fork(n));
     co_await by.call(etcd_method::put, put, written);
   }
   pb::DeleteRangeRequest all;

@@ -34,7 +34,7 @@ class Requests:
     def put(self, number: int) -> Fields:
         fields: Fields = {"key": self.keys.key(number), **self.keys.client.draws.flags(0.4, "prev_kv", "ignore_value", "ignore_lease")}
         self.bytes += self.keys.pair_bytes() * (1 + ANSWERED_BYTES_FACTOR * ("prev_kv" in fields))
-        return fields if "ignore_value" in fields else {**fields, "value": self.keys.value}
+        return fields if "ignore_value" in fields else {**fields, "value": self.keys.value(number)}
 
     def range(self) -> Fields:
         draws = self.keys.client.draws

@@ -20,7 +20,7 @@ def passes(client: Client, work: int) -> Iterator[int]:
 
 def rewrite(client: Client) -> None:
     """Overwrites the same keys again and again."""
-    with population(client) as keys:
+    with population(client, client.situation.plan.exceeds_memory and client.store.name == "default") as keys:
         keys.write()
         for _ in passes(client, keys.count * keys.pair_bytes()):
             keys.write()

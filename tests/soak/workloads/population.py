@@ -2,10 +2,12 @@
 
 import contextlib
 import dataclasses
+import hashlib
 from collections.abc import Iterator
 
 import limits
 from client import Client, EpisodeOver
+from plan import PACKED_TIMES
 from refusals import Kind
 from translation import Fields
 
@@ -25,16 +27,28 @@ class Population:
     prefix: bytes
     count: int
     key_bytes: int
-    value: bytes  # all keys have it
+    model: bytes  # all values have its size
+    changed: int  # each differs from it in so many bytes
 
     def __str__(self) -> str:
-        return f"{self.count} keys of {self.key_bytes} + {len(self.value)} bytes in {self.client.store.name}"
+        return f"{self.count} keys of {self.key_bytes} + {len(self.model)} bytes in {self.client.store.name}"
 
     def key(self, number: int) -> bytes:
         return (b"%s%07d" % (self.prefix, number)).ljust(self.key_bytes, b".")
 
+    def value(self, number: int, variant: int | None = None) -> bytes:
+        """The first byte names one of the key's possible values, so that a reader can check it."""
+        if variant is None:
+            variant = self.client.routes.randrange(256)
+        noise = hashlib.shake_128(b"%s%d/%d" % (self.prefix, number, variant)).digest(4 + self.changed)
+        at = int.from_bytes(noise[:4]) % (len(self.model) - self.changed + 1)
+        return (bytes([variant]) + (self.model[:at] + noise[4:] + self.model[at + self.changed:])[1:])[:len(self.model)]
+
+    def has(self, key: bytes, value: bytes) -> bool:
+        return value == self.value(int(key[len(self.prefix):][:7]), value[0] if value else 0)
+
     def pair_bytes(self) -> int:
-        return self.key_bytes + len(self.value)
+        return self.key_bytes + len(self.model)
 
     def write(self) -> None:
         """Puts every key, alone or in transactions."""
@@ -43,7 +57,7 @@ class Population:
         width = draws.size(min(limits.REQUESTS_IN_FLIGHT, BYTES_IN_FLIGHT_MOST // (batch * (self.pair_bytes() + 1024))))
 
         def put(number: int) -> Fields:
-            return {"key": self.key(number), "value": self.value}
+            return {"key": self.key(number), "value": self.value(number)}
 
         def txn(number: int) -> Fields:
             return {"success": [{"request_put": put(n)} for n in range(number * batch, min(self.count, (number + 1) * batch))]}
@@ -64,12 +78,12 @@ class Population:
             found: set[bytes] = set()
             if way == "stream":
                 for part in self.client.channel(at).parts("KV/RangeStream", request, 60):
-                    found.update(kv.key for kv in part.range_response.kvs if kv.value == self.value)
+                    found.update(kv.key for kv in part.range_response.kvs if self.has(kv.key, kv.value))
                 return found
             while True:
                 page = (self.client.channel(at).call("KV/Range", request, 60) if way == "whole" else
                         self.client.call(at, "KV/Range", request, natively=way == "native pages"))
-                found.update(kv.key for kv in page.kvs if kv.value == self.value)
+                found.update(kv.key for kv in page.kvs if self.has(kv.key, kv.value))
                 if not page.more:
                     return found
                 request["key"] = page.kvs[-1].key + b"\0"
@@ -80,8 +94,9 @@ class Population:
 
 
 @contextlib.contextmanager
-def population(client: Client) -> Iterator[Population]:
-    """The keys are not written yet. They are deleted at the end, unless the load has ended."""
+def population(client: Client, beyond_memory: bool = False) -> Iterator[Population]:
+    """The keys are not written yet. They are deleted at the end, unless the load has ended. With `beyond_memory`, they
+    fit only because they are similar."""
     draws = client.draws
     with client.store.budget(lambda free: free if draws.maybe(0.6) else draws.size(free, 4096)) as budget:
         # Requests with an unknown outcome may take effect late, so no episode uses the keys of an earlier one.
@@ -90,13 +105,17 @@ def population(client: Client) -> Iterator[Population]:
         overhead = key_bytes + limits.RECORD_BYTES
         if budget <= overhead:
             raise EpisodeOver()
-        if draws.maybe(0.5):
+        if beyond_memory:
+            value_bytes = draws.size(20_000, 5000)
+            count = max(1, budget * PACKED_TIMES // (PACKED_TIMES * overhead + value_bytes))
+        elif draws.maybe(0.5):
             value_bytes = draws.size(min(limits.REQUEST_BYTES - key_bytes, budget - overhead))
             count = draws.size(min(KEYS_MOST, budget // (overhead + value_bytes)))
         else:
             count = draws.size(min(KEYS_MOST, budget // (overhead + 1)))
             value_bytes = draws.size(min(limits.REQUEST_BYTES - key_bytes, budget // count - overhead))
-        keys = Population(client, prefix, count, key_bytes, draws.randbytes(value_bytes))
+        changed = draws.size(1 + value_bytes // 3) - 1 if client.situation.plan.similar_values else value_bytes
+        keys = Population(client, prefix, count, key_bytes, draws.randbytes(value_bytes), 100 if beyond_memory else changed)
         client.situation.note(str(keys))
         yield keys
         if not client.situation.loading():

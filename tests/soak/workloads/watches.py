@@ -24,9 +24,9 @@ class Watch:
 
 def change(keys: Population, count: int) -> list[Change]:
     """The acknowledged puts. Attempts with an unknown outcome may add events."""
-    chosen = [keys.key(keys.client.draws.randrange(keys.count)) for _ in range(count)]
-    return [(keys.client.ask_either("KV/Put", key=key, value=keys.value).header.revision, key)
-            for key in chosen if keys.client.situation.loading()]
+    chosen = [keys.client.draws.randrange(keys.count) for _ in range(count)]
+    return [(keys.client.ask_either("KV/Put", key=keys.key(n), value=keys.value(n)).header.revision, keys.key(n))
+            for n in chosen if keys.client.situation.loading()]
 
 
 def due_for(request: Fields, changes: list[Change]) -> set[Change]:

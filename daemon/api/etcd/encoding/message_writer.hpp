@@ -71,7 +71,7 @@ class message_writer {
     void number(std::uint32_t field, std::uint64_t v) {
       if (v != 0) bytes_ += tag_bytes(field) + varint_bytes(v);
     }
-    void bytes(std::uint32_t field, std::string_view v) {
+    void bytes(std::uint32_t field, const kv::value_view& v) {
       if (!v.empty()) bytes_ += tag_bytes(field) + varint_bytes(v.size()) + v.size();
     }
     /// Fields that are already encoded.
@@ -106,11 +106,11 @@ class message_writer {
       tag(field, kind_varint);
       varint(v);
     }
-    void bytes(std::uint32_t field, std::string_view v) {
+    void bytes(std::uint32_t field, const kv::value_view& v) {
       if (v.empty()) return;
       tag(field, kind_bytes);
       varint(v.size());
-      std::memcpy(at, v.data(), v.size());
+      v.copy_to(reinterpret_cast<char*>(at));
       at += v.size();
     }
     void later(std::uint32_t field, const kv::range_reply& r) {

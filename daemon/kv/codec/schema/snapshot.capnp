@@ -113,6 +113,14 @@ struct SnapshotRecord {
   sub @4 :UInt32;
   version @5 :UInt64;
   lease @6 :UInt64;
+  base @7 :UInt32;  # in SnapshotPackedRecords: `value` is a delta against that base, counted from 1; 0: it is whole
+}
+
+# SnapshotRecords with the bases of its packed values.
+struct SnapshotPackedRecords {
+  records @0 :List(SnapshotRecord);
+  floorDeletions @1 :List(SnapshotRecord);
+  bases @2 :List(Data);
 }
 
 struct SnapshotRecords {

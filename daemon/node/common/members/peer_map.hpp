@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 namespace quorumd::node {
@@ -28,6 +29,13 @@ using peer_map = std::map<node_id, peer_state>;
 [[nodiscard]] inline bool knows(const peer_map& peers, node_id id, std::uint64_t feature) {
   const auto found = peers.find(id);
   return found != peers.end() && found->second.up && (found->second.features & feature) != 0;
+}
+
+/// Whether the member had the feature when it last connected. Empty: it has not connected since this node's start.
+[[nodiscard]] inline std::optional<bool> last_knew(const peer_map& peers, node_id id, std::uint64_t feature) {
+  const auto found = peers.find(id);
+  if (found == peers.end() || !found->second.incarnation) return std::nullopt;
+  return (found->second.features & feature) != 0;
 }
 
 /// Whether the member is connected, and lags in applying its log.

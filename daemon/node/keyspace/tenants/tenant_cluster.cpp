@@ -52,6 +52,7 @@ void add_store(client::status_row& row, const applier& own) {
   row.keys = s.keys();
   row.store_bytes = s.stored_bytes();
   row.history_bytes = s.history_bytes();
+  row.saved_bytes = s.savings().all_bytes();
   row.history_yields = own.compacts_when_full();
   row.settings = s.settings();
   row.keys_hash = s.keys_hash();

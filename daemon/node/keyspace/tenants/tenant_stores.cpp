@@ -59,7 +59,7 @@ bool part_reader::read_on(kv::store& parts) {
   const std::string key = part_key(next_);
   const auto found = parts.range({.key = key});
   if (found && !found->kvs.empty()) {
-    if (!(is_whole_ ? builder_ : check_).take(std::as_bytes(std::span(found->kvs.front().value)))) return false;
+    if (!(is_whole_ ? builder_ : check_).take(std::as_bytes(std::span(found->kvs.front().value.text())))) return false;
     if (is_whole_) parts.discard_value(key);
     ++next_;
     return true;

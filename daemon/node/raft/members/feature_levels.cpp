@@ -38,9 +38,8 @@ feature_levels::objection feature_levels::objection_to(std::uint16_t level) cons
   objection found;
   for (const auto& [id, record] : members_.in_force().records) {
     if (id == context_.self() || !raft::is_member(context_.core.members(), id)) continue;
-    const auto p = context_.peers.find(id);
-    if (p != context_.peers.end() && p->second.incarnation) {
-      if ((p->second.features & feature) == 0) return {must_upgrade(record.name, what), false};
+    if (const std::optional<bool> knew = last_knew(context_.peers, id, feature)) {
+      if (!*knew) return {must_upgrade(record.name, what), false};
     } else if (!std::exchange(found.unmet, true) && !is_common) {
       found.text =
           record.name + " was not met yet, and may run a version that knows no " + what + ": start it, or remove it";

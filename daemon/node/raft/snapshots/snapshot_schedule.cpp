@@ -12,10 +12,11 @@ constexpr std::uint64_t log_a_state = 2;
 
 } // namespace
 
-void snapshot_schedule::restart_at(log_index index) {
+void snapshot_schedule::restart_at(log_index index, std::uint64_t excess_bytes) {
   last_ = index;
+  excess_bytes_ = excess_bytes;
   const std::uint64_t largest_before = largest_bytes_;
-  largest_bytes_ = std::max(largest_bytes_, context_.machine.queues().stored_bytes());
+  largest_bytes_ = std::max(largest_bytes_, context_.machine.queues().memory_bytes());
   const storage::wal& log = context_.outside.wal;
   const std::int64_t logged = static_cast<std::int64_t>(log.budget().logged_bytes) -
                               static_cast<std::int64_t>(log.logged_since(context_.group(), index));
@@ -70,8 +71,18 @@ std::uint64_t snapshot_schedule::bytes_of(std::uint64_t intervals) const {
   return interval_bytes() + (intervals - 1) * std::max(policy_.every_bytes, large_bytes() / 3);
 }
 
+/// Packed values compress well, and a replay must pack them again. So a state of them counts for as little as half of
+/// its memory. But a snapshot also decodes and checks each, which gives a lower bound.
+std::uint64_t snapshot_schedule::weight_bytes() const {
+  const std::uint64_t memory = context_.machine.queues().memory_bytes();
+  const std::uint64_t plain = context_.machine.queues().stored_bytes();
+  if (memory >= plain) return memory;
+  const double share = (1 + static_cast<double>(memory) / static_cast<double>(plain)) / 2;
+  return std::max(static_cast<std::uint64_t>(share * static_cast<double>(memory)) + excess_bytes_, plain / 16);
+}
+
 std::uint64_t snapshot_schedule::large_bytes() const {
-  const std::uint64_t state = context_.machine.queues().stored_bytes();
+  const std::uint64_t state = weight_bytes();
   return state > policy_.large_state_bytes ? state : 0;
 }
 
@@ -79,7 +90,7 @@ std::uint64_t snapshot_schedule::large_bytes() const {
 /// slowly.
 std::uint64_t snapshot_schedule::bytes_for_state() const {
   const std::uint64_t state = large_bytes();
-  const bool has_grown = state > largest_bytes_ + largest_bytes_ / 2;
+  const bool has_grown = context_.machine.queues().memory_bytes() > largest_bytes_ + largest_bytes_ / 2;
   return has_grown ? state / 3 : log_a_state * state;
 }
 

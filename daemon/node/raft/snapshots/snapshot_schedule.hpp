@@ -15,8 +15,8 @@ class snapshot_schedule {
       , policy_(context.options.snapshots)
       , last_(context.state.applied()) {}
 
-  /// The newest snapshot has that index, and about the size of the present state.
-  void restart_at(log_index index);
+  /// The newest snapshot has that index, and at most about the size of the present state and the excess.
+  void restart_at(log_index index, std::uint64_t excess_bytes = 0);
   [[nodiscard]] log_index last() const { return last_; }
 
   /// Cheap until the entries are many.
@@ -37,7 +37,9 @@ class snapshot_schedule {
   [[nodiscard]] std::uint64_t bytes_of(std::uint64_t intervals) const;
 
  private:
-  /// 0 for a small state.
+  /// The size of the state, as far as it justifies a long log.
+  [[nodiscard]] std::uint64_t weight_bytes() const;
+  /// The same; 0 for a small state.
   [[nodiscard]] std::uint64_t large_bytes() const;
   [[nodiscard]] std::uint64_t bytes_for_state() const;
   [[nodiscard]] std::uint64_t interval_bytes() const;
@@ -50,6 +52,7 @@ class snapshot_schedule {
   const raft_context& context_;
   const snapshot_policy policy_;
   log_index last_;
+  std::uint64_t excess_bytes_ = 0;
   std::uint64_t largest_bytes_ = 0; ///< the state's size at any snapshot so far
   /// About log_budget::logged_bytes at the newest snapshot; negative if that was before the start.
   std::int64_t logged_at_last_ = 0;

@@ -20,7 +20,7 @@ constexpr auto followers_time = std::chrono::milliseconds(500); // to fetch the 
 void snapshot_taker::follow_deletions() {
   if (!context_.machine.queues().outdated_snapshot() || !blocks_) return;
   if (std::exchange(restarted_, true))
-    count_deleted(stored_bytes_ - std::min(stored_bytes_, written_bytes_));
+    count_deleted(stored_bytes_ - std::min(stored_bytes_, encoded_bytes_));
   else
     abandon();
 }
@@ -36,7 +36,7 @@ bool snapshot_taker::hurries() const {
 
 /// A file is smaller than its state's figure, unless it repeats long keys for many versions, or has many users.
 std::uint64_t snapshot_taker::expected_bytes() const {
-  return std::max(context_.machine.queues().stored_bytes(), is_writing_ ? stored_bytes_ : 0) + excess_bytes_;
+  return std::max(context_.machine.queues().memory_bytes(), is_writing_ ? stored_bytes_ : 0) + excess_bytes_;
 }
 
 /// The log may wait while this holds, so each case must end without it.
@@ -79,7 +79,7 @@ snapshot_mark snapshot_taker::mark_at(log_index index) const {
 }
 
 void snapshot_taker::lower_peak() {
-  const replay_peak::remedy needed = peak_.check(context_.machine.queues().stored_bytes());
+  const replay_peak::remedy needed = peak_.check(context_.machine.queues().memory_bytes());
   if (needed == replay_peak::remedy::snapshot) take_now();
   if (needed != replay_peak::remedy::drop_trailing || taking_ || context_.loop.now() < taken_at_ + followers_time)
     return;
@@ -92,15 +92,22 @@ void snapshot_taker::lower_peak() {
   if (shortened_to_ > newest_.index) peak_.trailing_dropped();
 }
 
+/// A member that needs the plain format must be able to get this one's snapshot, or to start from it.
+void snapshot_taker::follow_format() {
+  const snapshot_format_choice& format = context_.machine.queues().memory().format();
+  const bool is_packed = newest_is_packed_.value_or(context_.state.began_packed());
+  if (is_packed && !format.is_packed() && !format.is_undecided()) take_now();
+}
+
 void snapshot_taker::applied() {
   follow_deletions();
-  peak_.follow(context_.machine.queues().stored_bytes());
+  peak_.follow(context_.machine.queues().memory_bytes());
   // On a small volume, the state could outgrow its claim before the next maintain().
   if (std::cmp_less(context_.outside.wal.budget().headroom_bytes / 2, expected_bytes())) claim_space();
   if (taking_ || too_early() || !context_.admitted.corrupt().empty()) return;
   if (context_.machine.queues().reached() <= schedule_.last()) return;
   // At once while there is room, because the next entries may use it.
-  const bool fits_now = found_no_room_ != 0 && context_.machine.queues().stored_bytes() < found_no_room_ / 2;
+  const bool fits_now = found_no_room_ != 0 && context_.machine.queues().memory_bytes() < found_no_room_ / 2;
   if (fits_now || is_due_by_space() || (schedule_.is_due_by_entries() && context_.loop.now() >= rests_until_))
     due_.set();
 }
@@ -112,6 +119,7 @@ void snapshot_taker::maintain() {
   claim_space();
   check_excess();
   lower_peak();
+  follow_format();
   const bool full = !context_.outside.wal.accepting_puts();
   if (taking_) return;
   const bool released = kept_for_transfers_ && holders_.pinned({}).value_or(newest_.index) >= newest_.index;
@@ -195,6 +203,7 @@ void snapshot_taker::forget(log_index installed) {
   abandon();
   schedule_.restart_at(installed);
   peak_.clear();
+  newest_is_packed_.reset();
   newest_ = {};
   is_ahead_ = false;
   not_before_ = {};
@@ -209,7 +218,7 @@ void snapshot_taker::give_up(std::string why) {
 
 coro::task<void> snapshot_taker::run() {
   schedule_.restart_at(schedule_.last()); // the tenants exist by now
-  peak_.follow(context_.machine.queues().stored_bytes());
+  peak_.follow(context_.machine.queues().memory_bytes());
   claim_space();
   for (;;) {
     co_await due_.wait();
@@ -227,7 +236,8 @@ coro::task<void> snapshot_taker::run() {
     }
     written_bytes_ = taken->bytes;
     excess_bytes_ = taken->bytes - std::min(taken->bytes, stored_bytes_);
-    schedule_.restart_at(mark_.index);
+    newest_is_packed_ = taken->info.is_packed;
+    schedule_.restart_at(mark_.index, excess_bytes_);
     peak_.snapshot_taken();
     newest_ = mark_;
     is_ahead_ = false;
@@ -252,7 +262,7 @@ coro::task<void> snapshot_taker::run() {
 
 void snapshot_taker::end_writing() {
   is_writing_ = false;
-  written_bytes_ = 0;
+  written_bytes_ = encoded_bytes_ = 0;
   claim_space();
 }
 
@@ -265,8 +275,9 @@ void snapshot_taker::end_blocks() {
 
 coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   mark_ = mark_at(context_.machine.queues().reached());
-  blocks_.emplace(context_.machine.queues(), ready_);
-  stored_bytes_ = context_.machine.queues().stored_bytes();
+  const bool is_packed = context_.machine.queues().memory().format().is_packed();
+  blocks_.emplace(context_.machine.queues(), ready_, is_packed ? kv::snapshot_scope::packed : kv::snapshot_scope::all);
+  stored_bytes_ = context_.machine.queues().memory_bytes();
   peak_.snapshot_began(stored_bytes_);
   is_writing_ = true;
   claim_space();
@@ -275,7 +286,9 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
                                     .group = context_.group(),
                                     .mark = mark_,
                                     .created_unix_ms = context_.loop.timers().the_clock().calendar_ms(),
-                                    .uses_tls = policy_.uses_tls};
+                                    .uses_tls = policy_.uses_tls,
+                                    .is_packed = is_packed,
+                                    .plain_bytes = is_packed ? context_.machine.queues().stored_bytes() : 0};
   auto create = [place = context_.outside.snapshots, info] {
     return storage::snapshot_writer::create(place.files, place.directory, info);
   };
@@ -322,10 +335,12 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
     const coro::time_point begun = context_.loop.now();
     auto appended = co_await context_.on_worker(std::move(append));
     if (!appended) co_return appended.error();
+
     written_bytes_ = writer.written_bytes();
-    if (deleted_bytes_ != 0) count_deleted(stored_bytes_ - std::min(stored_bytes_, written_bytes_));
+    encoded_bytes_ += block_.size();
+    if (deleted_bytes_ != 0) count_deleted(stored_bytes_ - std::min(stored_bytes_, encoded_bytes_));
     claim_space();
-    co_await pace_.after_piece(block_.bytes().size(), context_.loop.now() - begun);
+    co_await pace_.after_piece(writer.last_block_bytes(), context_.loop.now() - begun);
   }
   co_return storage::result<void>();
 }
@@ -344,7 +359,7 @@ bool snapshot_taker::too_early() const {
   const coro::time_point now = context_.loop.now();
   if (now >= not_before_) return false;
   if (found_no_room_ == 0) return true;
-  const bool has_shrunk = context_.machine.queues().stored_bytes() < found_no_room_ / 2;
+  const bool has_shrunk = context_.machine.queues().memory_bytes() < found_no_room_ / 2;
   return !has_shrunk && (now < failed_at_ + quick_retry || !context_.outside.wal.accepting_puts());
 }
 
@@ -353,7 +368,7 @@ void snapshot_taker::failed(const storage::error& e) {
   const bool is_first = e.code == storage::error_code::no_space && found_no_room_ == 0;
   failed_at_ = context_.loop.now();
   not_before_ = failed_at_ + (is_first ? coro::duration(quick_retry) : policy_.retry_after);
-  found_no_room_ = e.code == storage::error_code::no_space ? context_.machine.queues().stored_bytes() + 1 : 0;
+  found_no_room_ = e.code == storage::error_code::no_space ? context_.machine.queues().memory_bytes() + 1 : 0;
   last_failure_ = e.message();
   context_.observer.snapshot_failed(last_failure_);
   if (e.code != storage::error_code::no_space) return;

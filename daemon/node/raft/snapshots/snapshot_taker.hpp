@@ -89,6 +89,7 @@ class snapshot_taker final : public snapshot_producer {
   [[nodiscard]] coro::task<storage::result<void>> write_blocks(storage::snapshot_writer& writer);
   void follow_deletions();
   void lower_peak();
+  void follow_format();
   void count_deleted(std::uint64_t bytes);
   [[nodiscard]] std::uint64_t expected_bytes() const;
   [[nodiscard]] bool would_free_log() const;
@@ -116,13 +117,14 @@ class snapshot_taker final : public snapshot_producer {
   coro::event ready_;                  ///< a further keyspace has reached the snapshot's index
   std::optional<group_blocks> blocks_; ///< the current snapshot's, until they are written
   wire::byte_buffer block_;
-  snapshot_mark mark_;              ///< the current snapshot's
-  snapshot_mark newest_;            ///< the last one since the start, unless one was installed since
-  log_index shortened_to_;          ///< the last new beginning of the log
-  bool is_ahead_ = false;           ///< the log was last shortened before it had reached that snapshot
-  bool kept_for_transfers_ = false; ///< the log may be shortened when the transfers end
-  log_index unwanted_;              ///< the entries up to here do not trail a snapshot
-  log_index unpinned_;              ///< the entries up to here do not even stay for a transfer or an archiver
+  snapshot_mark mark_;                   ///< the current snapshot's
+  snapshot_mark newest_;                 ///< the last one since the start, unless one was installed since
+  std::optional<bool> newest_is_packed_; ///< empty: the newest snapshot is the one that was loaded
+  log_index shortened_to_;               ///< the last new beginning of the log
+  bool is_ahead_ = false;                ///< the log was last shortened before it had reached that snapshot
+  bool kept_for_transfers_ = false;      ///< the log may be shortened when the transfers end
+  log_index unwanted_;                   ///< the entries up to here do not trail a snapshot
+  log_index unpinned_;                   ///< the entries up to here do not even stay for a transfer or an archiver
   snapshot_schedule schedule_;
   replay_peak peak_;
   coro::time_point failed_at_;      ///< the last failure
@@ -133,6 +135,7 @@ class snapshot_taker final : public snapshot_producer {
   log_index applied_;               ///< that index
   std::uint64_t stored_bytes_ = 0;  ///< the state's size at the current snapshot
   std::uint64_t written_bytes_ = 0; ///< its file's size so far
+  std::uint64_t encoded_bytes_ = 0; ///< the same before compression
   std::uint64_t excess_bytes_ = 0;  ///< the last file was that much larger than its state
   std::uint64_t deleted_bytes_ = 0; ///< the memory of deleted keyspaces that the current snapshot may hold
   bool is_writing_ = false;         ///< until the current snapshot has failed, or has replaced the old file

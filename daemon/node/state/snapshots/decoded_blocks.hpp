@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/storage/block_compression.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/kv/codec/snapshot_codec.hpp"
 #include "daemon/kv/snapshot.hpp"
@@ -17,11 +18,11 @@ class decoded_blocks {
  public:
   struct section {
     kv::snapshot_section_view view;
-    std::vector<kv::prepared_record> records{}; ///< if it is of that kind
+    std::vector<kv::prepared_record> records{}; ///< if it has any
   };
 
-  /// Replaces the blocks by the reader's next ones, until its position has reached `until`. Returns whether the file
-  /// has more.
+  /// Replaces the blocks by the reader's next ones, until its decompressed position has reached `until`. Returns
+  /// whether the file has more.
   [[nodiscard]] storage::result<bool> read(storage::snapshot_reader& from, std::uint64_t until);
   /// Replaces the blocks by a copy of this one.
   void assign(std::span<const std::byte> block);
@@ -36,6 +37,8 @@ class decoded_blocks {
 
   std::vector<std::vector<std::byte>> blocks_;
   std::size_t count_ = 0; ///< later blocks are buffers for reuse
+  bool are_compressed_ = false;
+  storage::block_decompressor decompressor_;
   std::vector<kv::record_view> views_;
   std::vector<section> sections_;
   wire::decoded<void> outcome_;

@@ -76,7 +76,7 @@ storage::result<snapshot_part> read_part(storage::snapshot_reader& from, std::ui
   if (*n == 0)
     return storage::error(storage::error_code::corrupt, from.path(), "the snapshot became shorter").at(offset);
   snapshot_part part{.bytes = {chunk, {chunk.data(), *n}}, .file_bytes = *n};
-  if (!packer) return part;
+  if (!packer || from.info().is_packed) return part;
   if (auto packed = packer->pack(part.bytes.bytes)) {
     part.bytes = *std::move(packed);
     part.packed = true;

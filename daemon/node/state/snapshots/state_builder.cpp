@@ -18,11 +18,12 @@ storage::error damaged(const std::string& path, const std::string& what) {
 
 storage::result<bool> state_builder::read_on(storage::snapshot_reader& reader, std::size_t bytes_max) {
   path_ = reader.path();
-  const std::uint64_t until = reader.position() + bytes_max;
+  state_.is_packed = reader.info().is_packed;
+  const std::uint64_t until = reader.decompressed_position() + bytes_max;
   storage::result<bool> more = true;
   storage::result<void> taken;
   const auto read = [&](decoded_blocks& blocks) {
-    if (!more || !*more || reader.position() >= until) return false;
+    if (!more || !*more || reader.decompressed_position() >= until) return false;
     more = blocks.read(reader, until);
     return true;
   };
@@ -115,7 +116,14 @@ storage::result<void> state_builder::take(const kv::snapshot_section_view& secti
     return {};
   case kv::snapshot_section::keyspace:
     return begin_keyspace(section.body);
+  case kv::snapshot_section::packing: {
+    const auto savings = kv::decode_snapshot_packing(section.body);
+    if (!savings) return damaged(path_, savings.error().what());
+    store_->add(*savings);
+    return {};
+  }
   case kv::snapshot_section::records:
+  case kv::snapshot_section::packed_records:
     for (kv::prepared_record& r : records)
       if (const auto added = store_->add(std::move(r)); !added) return damaged(path_, added.error().message());
     return {};

@@ -17,8 +17,9 @@ state_blocks::state_blocks(kv::store& store, const membership& members, kv::snap
     : cursor_(store, scope, meter)
     , members_(members.encode()) {}
 
-state_blocks::state_blocks(kv::store& store, const kv::snapshot_keyspace& head, kv::spared_meter* meter)
-    : cursor_(store, kv::snapshot_scope::all, meter)
+state_blocks::state_blocks(kv::store& store, const kv::snapshot_keyspace& head, kv::snapshot_scope scope,
+                           kv::spared_meter* meter)
+    : cursor_(store, scope, meter)
     , head_(head) {}
 
 /// Once the cluster's level allows leases, every snapshot has a section for them, so that versions without leases
@@ -55,6 +56,7 @@ void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
     visits_ = 1;
     if (head_.id) kv::encode_snapshot_keyspace(out, head_);
     kv::encode_snapshot_header(out, header());
+    if (cursor_.savings()) kv::encode_snapshot_packing(out, *cursor_.savings());
     if (!head_.id) kv::encode_snapshot_section(out, kv::snapshot_section::members, members_);
     return;
   }
@@ -75,31 +77,34 @@ void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
   if (!records.empty()) kv::encode_snapshot_records(out, records, header().compacted);
 }
 
-group_blocks::group_blocks(apply_queues& state, coro::event& arrived)
-    : count_(state.visit_all(collector(state, arrived))) {}
+group_blocks::group_blocks(apply_queues& state, coro::event& arrived, kv::snapshot_scope scope)
+    : count_(state.visit_all(collector(state, arrived, scope))) {}
 
 group_blocks::group_blocks(apply_queues& state, coro::event& arrived, kv::keyspace_id tenant)
     : count_(1) {
-  state.visit_one(tenant, collector(state, arrived));
+  state.visit_one(tenant, collector(state, arrived, kv::snapshot_scope::all));
 }
 
-apply_queues::visitor group_blocks::collector(apply_queues& state, coro::event& arrived) {
+apply_queues::visitor group_blocks::collector(apply_queues& state, coro::event& arrived, kv::snapshot_scope scope) {
   kv::spared_meter* const meter = &state.memory().spared();
-  return [all = std::weak_ptr(parts_), &arrived, meter](std::size_t place, kv::keyspace_id id, applier& its,
-                                                        std::shared_ptr<void> holder) {
+  return [all = std::weak_ptr(parts_), &arrived, scope, meter](std::size_t place, kv::keyspace_id id, applier& its,
+                                                               std::shared_ptr<void> holder) {
     const auto wanted = all.lock();
     if (!wanted) return;
-    auto blocks = id ? std::make_unique<state_blocks>(its.store(), kv::snapshot_keyspace{id, its.index_offset()}, meter)
-                     : std::make_unique<state_blocks>(its.store(), its.members(), kv::snapshot_scope::all, meter);
+    auto blocks =
+        id ? std::make_unique<state_blocks>(its.store(), kv::snapshot_keyspace{id, its.index_offset()}, scope, meter)
+           : std::make_unique<state_blocks>(its.store(), its.members(), scope, meter);
     wanted->emplace(place, part{std::move(holder), std::move(blocks)});
     arrived.set();
   };
 }
 
 group_blocks::group_blocks(applier::state& state) {
-  (*parts_)[count_++].blocks = std::make_unique<state_blocks>(*state.store, state.members);
+  const kv::snapshot_scope scope = state.is_packed ? kv::snapshot_scope::packed : kv::snapshot_scope::all;
+  (*parts_)[count_++].blocks = std::make_unique<state_blocks>(*state.store, state.members, scope);
   for (applier::tenant_store& t : state.tenants)
-    (*parts_)[count_++].blocks = std::make_unique<state_blocks>(*t.store, kv::snapshot_keyspace{t.id, t.index_offset});
+    (*parts_)[count_++].blocks =
+        std::make_unique<state_blocks>(*t.store, kv::snapshot_keyspace{t.id, t.index_offset}, scope);
 }
 
 void group_blocks::advance(wire::byte_buffer& out, std::size_t bytes_max) {
@@ -120,10 +125,19 @@ void group_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
   } while (!done() && !waits() && std::max(out.size(), visits_ * visit_bytes) < bytes_max / 8);
 }
 
+storage::snapshot_info with_format_of(const applier::state& state, storage::snapshot_info info) {
+  info.is_packed = state.is_packed;
+  info.plain_bytes = 0;
+  if (!state.is_packed) return info;
+  info.plain_bytes = state.store->stored_bytes();
+  for (const applier::tenant_store& t : state.tenants) info.plain_bytes += t.store->stored_bytes();
+  return info;
+}
+
 storage::result<storage::snapshot_file> write_state(storage::file_system& files, const std::string& directory,
                                                     const storage::snapshot_info& info, applier::state& state,
                                                     const storage::snapshot_progress& progress) {
-  auto writer = storage::snapshot_writer::create(files, directory, info);
+  auto writer = storage::snapshot_writer::create(files, directory, with_format_of(state, info));
   if (!writer) return writer.error();
   group_blocks blocks(state);
   wire::byte_buffer block;
@@ -132,7 +146,7 @@ storage::result<storage::snapshot_file> write_state(storage::file_system& files,
     if (block.bytes().empty()) continue;
     if (auto written = (*writer)->append(block.bytes()); !written) return written.error();
     done += block.bytes().size();
-    if (progress) progress(done, state.store->held_bytes());
+    if (progress) progress(done, state.is_packed ? state.store->memory_bytes() : state.store->stored_bytes());
   }
   return (*writer)->finish();
 }

@@ -22,7 +22,8 @@ class state_blocks {
   state_blocks(kv::store& store, const membership& members, kv::snapshot_scope scope = kv::snapshot_scope::all,
                kv::spared_meter* meter = nullptr);
   /// For a keyspace other than `default`.
-  state_blocks(kv::store& store, const kv::snapshot_keyspace& head, kv::spared_meter* meter = nullptr);
+  state_blocks(kv::store& store, const kv::snapshot_keyspace& head, kv::snapshot_scope scope = kv::snapshot_scope::all,
+               kv::spared_meter* meter = nullptr);
 
   [[nodiscard]] const kv::snapshot_header& header() const { return cursor_.header(); }
   [[nodiscard]] bool done() const { return begun_ && cursor_.done(); }
@@ -53,10 +54,10 @@ class state_blocks {
 class group_blocks {
  public:
   /// A keyspace with a queue of entries comes to that index later. `arrived` is set then.
-  group_blocks(apply_queues& state, coro::event& arrived);
+  group_blocks(apply_queues& state, coro::event& arrived, kv::snapshot_scope scope = kv::snapshot_scope::all);
   /// Likewise, only those of one tenant, which must exist.
   group_blocks(apply_queues& state, coro::event& arrived, kv::keyspace_id tenant);
-  /// For a state that nobody else uses.
+  /// For a state that nobody else uses. Its values stay packed if they came so.
   explicit group_blocks(applier::state& state);
 
   [[nodiscard]] bool done() const { return next_ == count_; }
@@ -73,7 +74,7 @@ class group_blocks {
   };
   using parts = std::map<std::size_t, part>;
 
-  [[nodiscard]] apply_queues::visitor collector(apply_queues& state, coro::event& arrived);
+  [[nodiscard]] apply_queues::visitor collector(apply_queues& state, coro::event& arrived, kv::snapshot_scope scope);
   void advance(wire::byte_buffer& out, std::size_t bytes_max);
 
   const std::shared_ptr<parts> parts_ = std::make_shared<parts>();
@@ -82,6 +83,9 @@ class group_blocks {
   std::size_t visits_ = 0;
   wire::byte_buffer piece_;
 };
+
+/// `info` with the format of group_blocks(state).
+[[nodiscard]] storage::snapshot_info with_format_of(const applier::state& state, storage::snapshot_info info);
 
 /// Writes a state that nobody else uses meanwhile, and publishes it. Blocking, until all of it is written.
 [[nodiscard]] storage::result<storage::snapshot_file>

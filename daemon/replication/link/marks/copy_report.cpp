@@ -82,7 +82,7 @@ client::links_reply report_copies(const kv::store& s, const moment& now, std::ui
     row.standby = true;
     row.size_bytes = s.copies()->bytes_of(prefix);
     row.limit_bytes = limits.of(prefix);
-    const std::optional<mark> m = mark::parse(committed->value());
+    const std::optional<mark> m = mark::parse(kv::value_view(*committed));
     row.is_stopped = !m || m->diverged;
     if (!m) {
       row.note = "its checkpoint cannot be read. Run 'quorumd link reset' or 'quorumd link release'";
@@ -122,7 +122,7 @@ std::string explain(const kv::error& e, const kv::store& s) {
   if (e.code() != kv::errc::is_copy || s.copies() == nullptr) return e.message();
   for (const auto& [prefix, copy] : s.copies()->all()) {
     if (copy.mark->newest().create() != e.bound()) continue;
-    const std::optional<mark> m = mark::parse(copy.mark->newest().value());
+    const std::optional<mark> m = mark::parse(kv::value_view(copy.mark->newest()));
     const std::string home = m && !m->home.empty() ? "the cluster " + m->home : "another cluster";
     return "the keys under '" + absl::CHexEscape(std::string(prefix)) + "' are a read-only copy. Their source is " +
            home;

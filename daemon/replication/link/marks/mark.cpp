@@ -115,7 +115,7 @@ acceptance acceptance::newest_of(const kv::range_reply& keys, std::string_view p
   for (const kv::key_value_view& one : keys.kvs) {
     if (one.value.size() > kv::mark_bytes_max || !acceptance_key_of(prefix).starts_with(one.key)) continue;
     boost::system::error_code unread;
-    const json::value all = json::parse(one.value, unread);
+    const json::value all = json::parse(one.value.text(), unread);
     bool sound = !unread;
     const fields f(&all, sound);
     const acceptance its{cluster_id(f.hex("cluster")), f.number("unix_ms"), one.mod_revision};

@@ -1,6 +1,7 @@
 #include "daemon/node/state/revision_pins.hpp"
 
 #include "tests/daemon/node/failure_sink.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -71,11 +72,11 @@ TEST_CASE("a pin that needs too much history is released") {
   r.put("old");
   const revision old = r.store.current();
   pins.keep(r.store, old, at(0ms), 10s);
-  for (int i = 0; i < 9; ++i) r.put(std::string(1000, 'x'));
+  for (int i = 0; i < 9; ++i) r.put(testing::noise(1000, r.index.value()));
   r.compact();
   pins.expire(r.store, at(1ms));
   CHECK(r.store.readable(old));
-  for (int i = 0; i < 9; ++i) r.put(std::string(1000, 'x'));
+  for (int i = 0; i < 9; ++i) r.put(testing::noise(1000, r.index.value()));
   r.compact();
   pins.expire(r.store, at(2ms));
   CHECK_FALSE(r.store.readable(old));
@@ -85,14 +86,14 @@ TEST_CASE("a pin that needs too much history is released") {
 TEST_CASE("a pin outlives a deletion, until new keys need the memory") {
   pins_rig r;
   node::revision_pins pins({.history_bytes_max = 10'000});
-  r.put(std::string(20'000, 'x'));
+  r.put(testing::noise(20'000, 1));
   const revision old = r.store.current();
   pins.keep(r.store, old, at(0ms), 10s);
   REQUIRE(r.store.apply(r.index = r.index.next(), kv::delete_range{.key = "key"}).has_value());
   r.compact();
   pins.expire(r.store, at(1ms));
   CHECK(r.store.readable(old));
-  r.put(std::string(20'000, 'y'));
+  r.put(testing::noise(20'000, 2));
   pins.expire(r.store, at(2ms));
   CHECK_FALSE(r.store.readable(old));
 }

@@ -47,10 +47,11 @@ struct sample {
   }
 };
 
-storage::result<applier::state> build(const blocks& all) {
+storage::result<applier::state> build(const blocks& all, bool is_packed = false) {
   memory_files files;
   const storage::snapshot_info info{.cluster = cluster_id(1), .group = group_id(1), .mark = {}, .created_unix_ms = 0};
   storage::snapshot_info marked = info;
+  marked.is_packed = is_packed;
   marked.mark = {.index = log_index(3), .term = term(1), .members = {.voters = {node_id(1)}}};
   auto writer = storage::snapshot_writer::create(files, "/snapshots", marked);
   REQUIRE(writer.has_value());
@@ -73,6 +74,23 @@ std::vector<std::byte> joined(std::vector<std::byte> a, const std::vector<std::b
 }
 
 } // namespace
+
+// The blocks of `keyspace create --from` reach members of all versions through the log.
+TEST_CASE("only a packed snapshot may have packed values") {
+  kv::store store{kv::options{}};
+  const std::string value(1000, 'v');
+  for (const char* key : {"a", "b"})
+    REQUIRE(store.apply(store.applied().next(), kv::put{.key = key, .value = value + key}).has_value());
+  state_blocks source(store, membership(), kv::snapshot_scope::packed);
+  blocks all;
+  while (!source.done()) all.push_back(block_of([&](wire::byte_buffer& b) { source.next(b, 1 << 20); }));
+  CHECK(build(all).error().code == storage::error_code::corrupt);
+  CHECK_FALSE(state_builder().take(all.front()).has_value());
+  const applier::state built = build(all, true).value();
+  CHECK(built.is_packed);
+  CHECK(built.store->memory_bytes() == store.memory_bytes());
+  CHECK(built.store->memory_bytes() < store.stored_bytes());
+}
 
 // Several sections may share a block.
 TEST_CASE("a state is built from the sections of a snapshot") {
