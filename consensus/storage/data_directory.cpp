@@ -303,6 +303,22 @@ result<void> write_corruption_marker(file_system& fs, const std::string& path, c
   return fs.sync_directory(path);
 }
 
+result<bool> has_packed_marker(file_system& fs, const std::string& path) {
+  const auto found = fs.open(join(path, "packed"), file_system::mode::read);
+  if (!found && found.error().code != error_code::not_found) return found.error();
+  return found.has_value();
+}
+
+result<void> set_packed_marker(file_system& fs, const std::string& path, bool exists) {
+  const std::string marker = join(path, "packed");
+  if (exists) {
+    if (const auto made = fs.open(marker, file_system::mode::truncate); !made) return made.error();
+  } else if (result<void> removed = fs.remove(marker); !removed && removed.error().code != error_code::not_found) {
+    return removed;
+  }
+  return fs.sync_directory(path);
+}
+
 result<bool> has_diverged(file_system& fs, const std::string& path, group_id group) {
   const result<std::unique_ptr<file>> f = fs.open(diverged_path(path, group), file_system::mode::read);
   if (!f && f.error().code != error_code::not_found) return f.error();

@@ -1,7 +1,7 @@
 find_package(absl REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
+pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4>=1.9.4)
 
 quorumd_library(kv
   SOURCES accounts.cpp base_table.cpp change_log.cpp change_sorter.cpp command.cpp comparison.cpp copies.cpp copy_limits.cpp decision.cpp folders.cpp history.cpp key_index.cpp key_ranges.cpp key_rights.cpp key_tree.cpp leases.cpp record.cpp result.cpp sessions.cpp

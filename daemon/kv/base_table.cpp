@@ -1,4 +1,5 @@
 #include "daemon/kv/base_table.hpp"
+#include <utility>
 
 namespace quorumd::kv {
 
@@ -8,13 +9,17 @@ version::owner base_table::make(const version_parts& parts, std::uint64_t hash, 
     last_ = known == bases_.end() ? nullptr : known->second;
   }
   if (last_ != nullptr) return version::make(parts, hash, *last_);
-  const version::owner copy = version::make({.value = base}, 0); // its first user keeps it alive
+  // A version that equals its base becomes that base. Otherwise the base is no version of any key.
+  version_parts whole = parts.value.empty() ? parts : version_parts();
+  whole.value = base;
+  version::owner copy = version::make(whole, hash);
+  copy->uses().is_shared = 1;
   last_ = bases_[copy->stored()] = copy.get();
-  return version::make(parts, hash, *copy);
+  return parts.value.empty() ? std::move(copy) : version::make(parts, hash, *copy);
 }
 
 void base_table::forget(const version& v) {
-  if (!v.is_packed() || v.uses().versions != 1) return;
+  if (!v.has_shared_base() || v.uses().versions != 1) return;
   bases_.erase(v.base().stored());
   last_ = nullptr;
 }

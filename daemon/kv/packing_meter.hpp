@@ -38,42 +38,53 @@ inline constexpr std::int64_t saved_bytes_max = std::int64_t{1} << 44;
   return v.delta().empty() ? 0 : v.delta().size() + link_bytes;
 }
 
-/// Sums what packing saves in a set of versions, and in the live ones among them. A base counts once, while the set has
-/// any of its users. All users of a base must be in the same set.
+/// Each block of a snapshot repeats its bases, and a block holds about 512 KiB of values or more. So a user of a large
+/// base counts for a part of it. Then the figure of a store bounds its snapshot too, unless each block has many bases.
+[[nodiscard]] inline std::size_t repeated_bytes(const version& base) {
+  return base.size() * base.size() / (2 * packed_bytes_max);
+}
+
+/// Sums the sizes of the values in a set of versions, and what packing saves in them and in the live ones. A base
+/// counts once, while the set has any of its users. All users of a base must be in the same set.
 class packing_meter {
  public:
   /// Call it before another version gets the same base.
   void add(const version& v) {
-    if (is_packable(v.size())) held_bytes_ += saved_by(v, v.uses().versions == 1);
+    value_bytes_ += v.size();
+    if (is_packable(v.size())) saved_bytes_ += saved_by(v, v.uses().versions == 1);
   }
   /// Call it just before the version is destroyed.
   void remove(const version& v) {
-    if (is_packable(v.size())) held_bytes_ -= saved_by(v, v.uses().versions == 1);
+    value_bytes_ -= v.size();
+    if (is_packable(v.size())) saved_bytes_ -= saved_by(v, v.uses().versions == 1);
   }
   /// The version becomes the newest one of its key, or ceases to be that.
   void begin_life(const version& v) {
-    if (is_packable(v.size())) live_bytes_ += saved_by(v, ++v.uses().live_versions == 1);
+    if (is_packable(v.size())) saved_live_bytes_ += saved_by(v, ++v.uses().live_versions == 1);
   }
   void end_life(const version& v) {
-    if (is_packable(v.size())) live_bytes_ -= saved_by(v, v.uses().live_versions-- == 1);
+    if (is_packable(v.size())) saved_live_bytes_ -= saved_by(v, v.uses().live_versions-- == 1);
   }
   /// For an outline, which has the figures without the versions.
   void assume(const packing_savings& s) {
-    live_bytes_ = s.live_bytes;
-    held_bytes_ = s.all_bytes();
+    saved_live_bytes_ = s.live_bytes;
+    saved_bytes_ = s.all_bytes();
   }
 
-  [[nodiscard]] std::int64_t held_bytes() const { return held_bytes_; }
-  [[nodiscard]] std::int64_t live_bytes() const { return live_bytes_; }
+  [[nodiscard]] std::uint64_t value_bytes() const { return value_bytes_; }
+  [[nodiscard]] std::int64_t saved_bytes() const { return saved_bytes_; }
+  [[nodiscard]] std::int64_t saved_live_bytes() const { return saved_live_bytes_; }
 
  private:
   [[nodiscard]] static std::int64_t saved_by(const version& v, bool is_only_user) {
-    const std::size_t memory_bytes = delta_memory_bytes(v) + (is_only_user ? v.base().size() : 0);
+    const std::size_t memory_bytes =
+        delta_memory_bytes(v) + (is_only_user ? v.base().size() : repeated_bytes(v.base()));
     return static_cast<std::int64_t>(v.size()) - static_cast<std::int64_t>(memory_bytes);
   }
 
-  std::int64_t held_bytes_ = 0;
-  std::int64_t live_bytes_ = 0;
+  std::uint64_t value_bytes_ = 0;
+  std::int64_t saved_bytes_ = 0;
+  std::int64_t saved_live_bytes_ = 0;
 };
 
 } // namespace quorumd::kv

@@ -240,7 +240,7 @@ result<void> store_builder::add(prepared_record p) {
   }
   if (r.mod_revision > header_.compacted || !r.tombstone()) store_->now_.versions_hash += p.hash;
   version::owner made = version_of(p);
-  store_->held_bytes_ += made->size();
+
   store_->meter_.add(*made);
   if (r.mod_revision >= header_.compacted) note_change(*made, p.hash);
   if (how_.outline && same_key) last_->pop_newest();
@@ -257,11 +257,12 @@ version::owner store_builder::version_of(prepared_record& p) {
   }
   if (savings_ || how_.outline || !is_packable(parts.value.size())) return std::move(p.made);
   p.made.reset(); // first, so that it leaves no gap in the heap
-  return store_->make_version(*last_, parts, p.hash, place_);
+  return store_->packer_.make(parts, p.hash,
+                              {.tree = store_->tree_, .of = *last_, .at = place_, .rights = store_->accounts_});
 }
 
 void store_builder::open_record(std::string_view key) {
-  store_->held_bytes_ += key.size();
+  store_->key_bytes_ += key.size();
   omitted_ = record::make(key);
   last_ = omitted_.get();
   if (!how_.outline || key.starts_with(link_keys)) place_ = store_->tree_.insert(*omitted_.release());

@@ -11,7 +11,7 @@ namespace {
 
 /// A base counts with its only user.
 std::uint64_t spared_bytes_of(std::string_view key, const version& v) {
-  const bool has_base_alone = !v.is_packed() || v.uses().versions == 1;
+  const bool has_base_alone = !v.has_shared_base() || v.uses().versions == 1;
   return key.size() + delta_memory_bytes(v) + (has_base_alone ? v.base().size() : 0) + record_overhead;
 }
 

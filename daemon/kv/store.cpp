@@ -349,15 +349,9 @@ bool store::erase(record& r, std::optional<key_tree::iterator> at, bool prev_kv,
 store::placed store::record_of(std::string_view key) {
   if (record* known = index_.find(key)) return {known, {}};
   record* made = record::make(key).release();
-  held_bytes_ += key.size();
+  key_bytes_ += key.size();
   index_.insert(*made);
   return {made, tree_.insert(*made)};
-}
-
-version::owner store::make_version(const record& r, const version_parts& parts, std::uint64_t hash,
-                                   std::optional<key_tree::iterator> at) {
-  if (!is_packable(parts.value.size())) return version::make(parts, hash);
-  return packer_.make(parts, hash, {.tree = tree_, .of = r, .at = at, .rights = accounts_});
 }
 
 void store::write(record& r, version_parts parts, change& c, std::optional<key_tree::iterator> at) {
@@ -365,9 +359,9 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
   parts.mod = c.main;
   parts.sub = c.subs++;
   const std::uint64_t hash = version_hash(r.key(), parts);
-  version::owner next = make_version(r, parts, hash, at);
+  version::owner next = packer_.make(parts, hash, {.tree = tree_, .of = r, .at = at, .rights = accounts_});
   changed_.versions_hash += hash;
-  held_bytes_ += parts.value.size();
+
   meter_.add(*next);
   meter_.end_life(before);
   meter_.begin_life(*next);
@@ -445,7 +439,7 @@ void store::free_superseded(record& r, revision at) {
   if (r[0].mod == at) return;
   QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < at && r[1].mod == at, "a change follows what it superseded");
   for (snapshot_cursor* const c : cursors_) c->spare_oldest(r);
-  release(r[0]);
+  meter_.remove(r[0]);
   r.pop_oldest();
 }
 
@@ -465,14 +459,14 @@ void store::discard_value(std::string_view key) {
   for (snapshot_cursor* const c : cursors_) c->spare_oldest(*r);
   const version_parts parts = r->newest().parts({});
   meter_.end_life(r->newest());
-  release(r->newest());
+  meter_.remove(r->newest());
   r->pop_newest();
   r->push(version::make(parts, 0));
 }
 
 /// Removes the record from the store.
 void store::remove(record& r) {
-  held_bytes_ -= r.key().size();
+  key_bytes_ -= r.key().size();
   index_.erase(r);
   tree_.erase(r);
   record::destroyer()(&r);
@@ -491,14 +485,15 @@ std::optional<revision> store::due_compaction(bool counts_revisions, std::uint64
 
 /// The meter also counts compacted versions that are still held. So it is scaled to the history that can be read.
 packing_savings store::savings() const {
-  const std::uint64_t held_history = held_bytes_ - std::min(held_bytes_, now_.bytes);
+  const std::uint64_t held = key_bytes_ + meter_.value_bytes();
+  const std::uint64_t held_history = held - std::min(held, now_.bytes);
   const std::uint64_t history = history_bytes();
-  std::int64_t saved = meter_.held_bytes() - meter_.live_bytes();
+  std::int64_t saved = meter_.saved_bytes() - meter_.saved_live_bytes();
   if (saved != 0 && held_history > history)
     saved = static_cast<std::int64_t>(static_cast<double>(saved) * static_cast<double>(history) /
                                       static_cast<double>(held_history));
   // The meter is ahead of both figures while a command is half applied.
-  return {.live_bytes = std::min(meter_.live_bytes(), static_cast<std::int64_t>(now_.bytes)),
+  return {.live_bytes = std::min(meter_.saved_live_bytes(), static_cast<std::int64_t>(now_.bytes)),
           .history_bytes = std::min(saved, static_cast<std::int64_t>(history))};
 }
 

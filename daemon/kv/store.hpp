@@ -139,12 +139,12 @@ class store {
   /// The part of stored_bytes() that only reads below current() can find.
   [[nodiscard]] std::uint64_t history_bytes() const { return left_behind().bytes - forgotten_sum_.bytes; }
   /// The memory of the keys and values, including history and what physical compaction has yet to free. It differs
-  /// between nodes at the same applied index, like the next two figures and no others.
-  [[nodiscard]] std::uint64_t held_bytes() const { return less_saved(held_bytes_, meter_.held_bytes()); }
+  /// between nodes at the same applied index, like savings() and no other figure.
+  [[nodiscard]] std::uint64_t held_bytes() const {
+    return key_bytes_ + less_saved(meter_.value_bytes(), meter_.saved_bytes());
+  }
   /// How much less memory than stored_bytes() and history_bytes() say the store takes.
   [[nodiscard]] packing_savings savings() const;
-  /// stored_bytes() without the savings.
-  [[nodiscard]] std::uint64_t memory_bytes() const { return less_saved(stored_bytes(), savings().all_bytes()); }
   [[nodiscard]] const operation_counts& operations() const { return operations_; }
 
   /// A hash of everything that can be read: the versions that reads from compacted() on can find, the tombstones above
@@ -346,14 +346,6 @@ class store {
   void start_change();
   /// Gives the record its next version and updates all sums. `at` is its position in the tree, if known.
   void write(record& r, version_parts parts, change& c, std::optional<key_tree::iterator> at = {});
-  /// The record's next version, packed if that pays.
-  [[nodiscard]] version::owner make_version(const record& r, const version_parts& parts, std::uint64_t hash,
-                                            std::optional<key_tree::iterator> at);
-  /// The version leaves the store, and is destroyed next.
-  void release(const version& v) {
-    held_bytes_ -= v.size();
-    meter_.remove(v);
-  }
   void complete(const change& c);
   [[nodiscard]] std::uint64_t content_hash(std::uint64_t versions, std::uint64_t sessions, std::uint64_t leases,
                                            std::uint64_t accounts) const;
@@ -400,9 +392,9 @@ class store {
   kv::copies copies_;
   kv::timelines timelines_;
   revision_times times_;
-  totals now_;                   ///< at current_
-  totals changed_;               ///< including the revision that is being made
-  std::uint64_t held_bytes_ = 0; ///< without packing
+  totals now_;                  ///< at current_
+  totals changed_;              ///< including the revision that is being made
+  std::uint64_t key_bytes_ = 0; ///< the keys of all records
   value_packer packer_;
   packing_meter meter_;
   mutable operation_counts operations_;
@@ -418,39 +410,10 @@ class store {
   std::optional<result<reply>> outcome_;
 };
 
-/// A read that may be long. It runs in slices, at the revision that is current when it begins or at an earlier one,
-/// while the store is written and compacted. Belongs to the store's loop; must be destroyed before the store. The
-/// request and its bytes must stay as long.
-class reading {
- public:
-  reading(store& s, const range_request& r, const paging& how = {});
-  /// A transaction that only reads (see only_reads()), at the current revision.
-  reading(store& s, const txn& t, const paging& how = {});
-  reading(const reading&) = delete;
-  reading& operator=(const reading&) = delete;
-  ~reading();
-
-  /// Continues and visits at most visits_max records. Returns whether the reading has ended.
-  [[nodiscard]] bool proceed(std::size_t visits_max);
-  /// The number of records visited so far.
-  [[nodiscard]] std::size_t visits() const { return state_.work.visits(); }
-  /// The size that the keys and values found so far take in a reply.
-  [[nodiscard]] std::size_t reply_bytes() const { return state_.room.taken(); }
-  /// The result. The views are valid until the store's next begin or compact_step, or the end of this reading.
-  [[nodiscard]] result<range_reply> take_range();
-  [[nodiscard]] result<reply> take_txn();
-  /// Keeps a revision that was read here readable until store::unpin(), even if it was compacted meanwhile.
-  void pin(revision r);
-
- private:
-  store& store_;
-  store::run_state state_;
-  revision needs_; ///< the lowest revision that it reads
-  bool pinned_ = false;
-  std::optional<error> refused_;
-  std::optional<sliced<result<range_reply>>> range_;
-  std::optional<sliced<result<reply>>> txn_;
-};
+/// The approximate memory of everything that can be read.
+[[nodiscard]] inline std::uint64_t memory_bytes_of(const store& s) {
+  return less_saved(s.stored_bytes(), s.savings().all_bytes());
+}
 
 /// Bytes that the item takes in a reply.
 [[nodiscard]] inline std::size_t item_bytes(const key_value_view& kv) {

@@ -2,10 +2,12 @@
 #include "daemon/kv/comparison.hpp"
 #include "daemon/kv/folders.hpp"
 #include "daemon/kv/history.hpp"
+#include "daemon/kv/reading.hpp"
 #include "daemon/kv/store_walk.hpp"
 #include "daemon/kv/validate_command.hpp"
 
 #include <algorithm>
+#include <compare>
 #include <iterator>
 #include <limits>
 #include <optional>
@@ -104,26 +106,25 @@ class reply_order {
       , descending_(r.order == sort_order::descend) {}
 
   bool operator()(const key_value_view& a, const key_value_view& b) const {
-    if (descending_ ? less(b, a) : less(a, b)) return true;
-    if (descending_ ? less(a, b) : less(b, a)) return false;
-    return a.key < b.key;
+    const std::strong_ordering order = descending_ ? compare(b, a) : compare(a, b);
+    return order == 0 ? a.key < b.key : order < 0;
   }
 
  private:
-  [[nodiscard]] bool less(const key_value_view& a, const key_value_view& b) const {
+  [[nodiscard]] std::strong_ordering compare(const key_value_view& a, const key_value_view& b) const {
     switch (target_) {
     case sort_target::key:
-      return a.key < b.key;
+      return a.key <=> b.key;
     case sort_target::version:
-      return a.version < b.version;
+      return a.version <=> b.version;
     case sort_target::create:
-      return a.create_revision < b.create_revision;
+      return a.create_revision <=> b.create_revision;
     case sort_target::mod:
-      return a.mod_revision < b.mod_revision;
-    case sort_target::value:
-      return value_view(a.value).text() < value_view(b.value).text(); // copies, so that the heap holds nothing decoded
+      return a.mod_revision <=> b.mod_revision;
+    case sort_target::value: // with copies, so that the heap holds nothing decoded
+      return value_view(a.value).text() <=> value_view(b.value).text();
     }
-    return false;
+    return std::strong_ordering::equal;
   }
 
   sort_target target_;
@@ -155,11 +156,14 @@ class first_ones {
     }
     return true;
   }
-  /// The keys in order.
-  [[nodiscard]] std::vector<key_value_view>& sorted() {
-    std::sort_heap(kept_.begin(), kept_.end(), order_);
-    return kept_;
+  /// After the last offer: puts one more key into its place. Null: all are there.
+  [[nodiscard]] const key_value_view* sort_one() {
+    if (sorted_ == kept_.size()) return nullptr;
+    const auto end = kept_.end() - static_cast<std::ptrdiff_t>(sorted_++);
+    std::pop_heap(kept_.begin(), end, order_);
+    return &*std::prev(end);
   }
+  [[nodiscard]] const std::vector<key_value_view>& sorted() const { return kept_; }
 
  private:
   [[nodiscard]] std::size_t bytes_of(const key_value_view& kv) const {
@@ -177,6 +181,7 @@ class first_ones {
   const std::size_t bytes_max_;
   const std::optional<key_value_view> after_;
   std::size_t bytes_ = 0;
+  std::size_t sorted_ = 0;           ///< so many at the end have left the heap
   std::vector<key_value_view> kept_; ///< a heap with the last key in front
 };
 
@@ -305,6 +310,11 @@ sliced<bool> store::read_sorted(const range_request& r, revision when, range_rep
       if (!passes(r, *v) || !first.offer(view_of(*of, *v)) || s.how.measure == nullptr) continue;
       ++left.keys;
       left.bytes += s.how.measure(shown(r, *of, *v));
+    }
+    while (const key_value_view* const placed = first.sort_one()) {
+      if (r.target != sort_target::value) continue;
+      s.work.charge(sorted_decodings * placed->value.size());
+      if (!s.work.spend()) co_await s.work.pause();
     }
     page::verdict taken = page::verdict::taken;
     for (key_value_view kv : first.sorted()) {

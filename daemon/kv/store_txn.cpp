@@ -1,6 +1,7 @@
 #include "daemon/kv/store_walk.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 namespace quorumd::kv {
@@ -38,8 +39,16 @@ std::uint64_t number_of(compare_target target, const version& v) {
   return 0;
 }
 
+/// One byte beyond the operand decides every relation. So a compare costs no more than its own size for each key.
+bool holds_for_value(const compare& c, const version& v) {
+  if (v.delta().empty()) return stands(c.relation, v.base().stored(), c.value);
+  std::string first(std::min(v.size(), c.value.size() + 1), '\0');
+  v.copy_value_to(first);
+  return stands(c.relation, std::string_view(first), c.value);
+}
+
 bool holds_for(const compare& c, const version& v) {
-  if (c.target == compare_target::value) return stands(c.relation, value_view(v).text(), c.value);
+  if (c.target == compare_target::value) return holds_for_value(c, v);
   return stands(c.relation, static_cast<std::int64_t>(number_of(c.target, v)), c.number);
 }
 
@@ -71,7 +80,7 @@ sliced<bool> store::holds(const compare& c, run_state& s) const {
     if (v == nullptr) continue;
     if (!look(s)) co_return false;
     any = true;
-    if (c.target == compare_target::value) s.work.charge(v->size());
+    if (c.target == compare_target::value) s.work.charge(std::min(v->size(), c.value.size()));
     if (!holds_for(c, *v)) co_return false;
   }
   co_return any || holds_for_none(c);
@@ -120,7 +129,7 @@ sliced<bool> store::undo(run_state& s) {
     record& r = changes_.of(changes_.size() - 1);
     changes_.pop_back();
     meter_.end_life(r.newest());
-    release(r.newest());
+    meter_.remove(r.newest());
     const bool was_live = r.live();
     const lease_id was_of = r.newest().lease();
     copies_.subtract(r);

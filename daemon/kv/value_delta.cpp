@@ -55,9 +55,10 @@ std::size_t size_after_delta(std::string_view base, std::string_view delta) {
 }
 
 bool apply_delta(std::string_view base, std::string_view delta, std::span<char> into) {
-  QUORUMD_INVARIANT(!into.empty() && into.size() == size_after_delta(base, delta), "a value has its delta's size");
+  const std::size_t size = size_after_delta(base, delta);
+  QUORUMD_INVARIANT(!into.empty() && into.size() <= size, "no more than the value is asked for");
   if (delta.empty()) {
-    std::ranges::copy(base, into.begin());
+    std::ranges::copy(base.substr(0, into.size()), into.begin());
     return true;
   }
   delta.remove_prefix(delta_head_bytes);
@@ -68,12 +69,15 @@ bool apply_delta(std::string_view base, std::string_view delta, std::span<char> 
     if (stored == 0 || stored > delta.size()) return false;
     const std::string_view dictionary = dictionary_at(base, at);
     const int expected = lz4_size(std::min(delta_block_bytes, into.size() - at));
+    if (into.size() < std::min(size, at + delta_block_bytes))
+      return LZ4_decompress_safe_partial_usingDict(delta.data(), &into[at], lz4_size(stored), expected, expected,
+                                                   dictionary.data(), lz4_size(dictionary.size())) == expected;
     if (LZ4_decompress_safe_usingDict(delta.data(), &into[at], lz4_size(stored), expected, dictionary.data(),
                                       lz4_size(dictionary.size())) != expected)
       return false;
     delta.remove_prefix(stored);
   }
-  return delta.empty();
+  return delta.empty() || into.size() < size;
 }
 
 } // namespace quorumd::kv

@@ -14,8 +14,8 @@ namespace quorumd::kv {
 
 /// A smaller value saves too little for its time. A node's lease in Kubernetes has about 500 bytes.
 inline constexpr std::size_t packed_bytes_min = 384;
-/// A value of this size fits into one block of a snapshot together with its base.
-inline constexpr std::size_t packed_bytes_max = std::size_t{4} << 20U;
+/// Each block of a snapshot repeats its bases. For larger values, that would take as much as the values themselves.
+inline constexpr std::size_t packed_bytes_max = std::size_t{256} * 1024;
 
 [[nodiscard]] constexpr bool is_packable(std::size_t value_bytes) {
   return value_bytes >= packed_bytes_min && value_bytes <= packed_bytes_max;
@@ -33,7 +33,7 @@ inline constexpr std::size_t packed_bytes_max = std::size_t{4} << 20U;
 /// The size of the value that the delta claims to describe; 0 if it is too short to say.
 [[nodiscard]] std::size_t size_after_delta(std::string_view base, std::string_view delta);
 
-/// Writes the value. `into` has size_after_delta() bytes. False: the delta is malformed. It may be any bytes.
+/// Writes the value, or as much of its beginning as fits. False: the delta is malformed. It may be any bytes.
 [[nodiscard]] bool apply_delta(std::string_view base, std::string_view delta, std::span<char> into);
 
 } // namespace quorumd::kv

@@ -13,10 +13,14 @@ namespace {
 constexpr std::uint32_t failures_max = 32;
 constexpr std::size_t fresh_bytes_max = std::size_t{64} * 1024;
 
+std::size_t cost_max_of(std::string_view value) {
+  return value.size() / 4;
+}
+
 /// Whether the value should become a base although it could be packed. A poor base would otherwise stay for ever: LZ4
 /// shrinks a pod to a fifth even against an unrelated one, and to a twentieth against its sibling. The chance is the
-/// fifth power of the delta's share of its limit: 33% at a fifth of the value, 1% at a tenth. Of the powers 3 to 6,
-/// this one took the least memory for the pods of Kubernetes 1.34.
+/// fifth power of the delta's share of its limit: 33% at a fifth of the value, 1% at a tenth. The pods of Kubernetes
+/// 1.34 took more memory with the powers 3, 4 and 6.
 bool begins_new_base(std::size_t delta_bytes, std::size_t delta_bytes_max, std::uint64_t hash) {
   std::uint64_t chance = UINT32_MAX;
   for (int i = 0; i != 5; ++i) chance = chance * delta_bytes / delta_bytes_max;
@@ -41,11 +45,15 @@ class value_packer::search {
     tried_.push_back(&base);
     has_explored_ = has_explored_ || !base.has_shared_base();
     follows_delta_ = follows_delta_ || !similar.delta().empty();
-    if (!spare_) spare_ = std::make_unique_for_overwrite<char[]>(bytes_max());
-    const auto bytes = make_delta(base.stored(), value_, {spare_.get(), base_ != nullptr ? bytes_ - 1 : bytes_max()});
+    const std::size_t surplus = base.size() - std::min(base.size(), value_.size());
+    const std::size_t cost_max = base_ != nullptr ? cost_ - 1 : cost_max_of(value_);
+    if (surplus > cost_max) return;
+    if (!spare_) spare_ = std::make_unique_for_overwrite<char[]>(cost_max_of(value_));
+    const auto bytes = make_delta(base.stored(), value_, {spare_.get(), cost_max - surplus});
     if (!bytes) return;
     std::swap(best_, spare_);
     bytes_ = *bytes;
+    cost_ = bytes_ + surplus;
     base_ = &base;
   }
   /// The size of a delta would tell its writer something about the base. So no permission may begin or end between
@@ -60,10 +68,11 @@ class value_packer::search {
       if (!where.rights.separates(key, after->key())) offer(after->newest());
   }
 
-  /// A larger delta is not worth its decoding.
-  [[nodiscard]] std::size_t bytes_max() const { return value_.size() / 4; }
+  /// The delta, and what the base is larger than the value. The value takes so much more than its size if it becomes
+  /// the last user of the base.
+  [[nodiscard]] std::size_t cost() const { return cost_; }
   /// Whether the delta is so small that further attempts are not worth their time.
-  [[nodiscard]] bool is_good() const { return base_ != nullptr && bytes_ < value_.size() / 8; }
+  [[nodiscard]] bool is_good() const { return base_ != nullptr && cost_ < value_.size() / 8; }
   /// Null if no delta is small enough.
   [[nodiscard]] const version* base() const { return base_; }
   [[nodiscard]] std::string_view delta() const { return {best_.get(), bytes_}; }
@@ -78,12 +87,13 @@ class value_packer::search {
   std::unique_ptr<char[]> best_;
   std::unique_ptr<char[]> spare_;
   std::size_t bytes_ = 0;
+  std::size_t cost_ = 0;
   const version* base_ = nullptr;
   bool has_explored_ = false;
   bool follows_delta_ = false;
 };
 
-version::owner value_packer::make(const version_parts& parts, std::uint64_t hash, const place& where) {
+version::owner value_packer::try_packing(const version_parts& parts, std::uint64_t hash, const place& where) {
   QUORUMD_INVARIANT(is_packable(parts.value.size()), "other values cost no search");
   const bool explores = failures_ < failures_max || hash % failures_max == 0;
   if (!explores && !has_shared_bases_) return version::make(parts, hash);
@@ -97,7 +107,7 @@ version::owner value_packer::make(const version_parts& parts, std::uint64_t hash
   else if (s.base() == nullptr && s.has_explored())
     failures_ = std::min(failures_ + 1, failures_max);
 
-  if (s.base() != nullptr && !begins_new_base(s.delta().size(), s.bytes_max(), hash) && check(s, parts)) {
+  if (s.base() != nullptr && !begins_new_base(s.cost(), cost_max_of(parts.value), hash) && check(s, parts)) {
     version_parts packed = parts;
     packed.value = s.delta();
     has_shared_bases_ = true;

@@ -28,8 +28,10 @@ class value_packer {
     const accounts& rights;
   };
 
-  /// The record's next version. The value must be packable.
-  [[nodiscard]] version::owner make(const version_parts& parts, std::uint64_t hash, const place& where);
+  /// The record's next version.
+  [[nodiscard]] version::owner make(const version_parts& parts, std::uint64_t hash, const place& where) {
+    return is_packable(parts.value.size()) ? try_packing(parts, hash, where) : version::make(parts, hash);
+  }
   /// The store has got a packed version from elsewhere.
   void note_shared_base() { has_shared_bases_ = true; }
 
@@ -48,6 +50,7 @@ class value_packer {
     chunk_ref bytes;
   };
 
+  [[nodiscard]] version::owner try_packing(const version_parts& parts, std::uint64_t hash, const place& where);
   [[nodiscard]] bool check(const search& found, const version_parts& parts);
 
   std::uint32_t failures_ = 0; ///< searches among unshared values since one of them found a base

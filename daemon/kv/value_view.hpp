@@ -43,7 +43,7 @@ class value_view {
   /// Writes size() bytes. It is the cheapest way to read a packed value once.
   void copy_to(char* into) const {
     if (is_packed_)
-      static_cast<const version*>(source_)->copy_value_to(into);
+      static_cast<const version*>(source_)->copy_value_to({into, size_});
     else if (size_ != 0)
       std::memcpy(into, source_, size_);
   }

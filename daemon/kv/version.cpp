@@ -82,12 +82,8 @@ void version::release(const version* v) {
   if (--whole.uses().versions == 0) ::operator delete(const_cast<version*>(&whole));
 }
 
-void version::copy_value_to(char* into) const {
-  if (!packed_) {
-    std::ranges::copy(stored(), into);
-    return;
-  }
-  const bool is_decoded = apply_delta(base().stored(), stored(), {into, size()});
+void version::copy_value_to(std::span<char> into) const {
+  const bool is_decoded = apply_delta(base().stored(), delta(), into);
   QUORUMD_INVARIANT(is_decoded, "a delta in memory is still as it was when it was checked");
 }
 

@@ -77,10 +77,10 @@ class version {
   [[nodiscard]] std::string_view delta() const { return packed_ ? stored() : std::string_view(); }
   /// A whole version is its own base.
   [[nodiscard]] const version& base() const { return packed_ ? *link().base : *this; }
-  /// Writes size() bytes.
-  void copy_value_to(char* into) const;
+  /// Writes the first bytes of the value, at least one.
+  void copy_value_to(std::span<char> into) const;
 
-  /// Who refers to a possible base. It counts itself while it has its owner.
+  /// Counts the users of a possible base. That includes the base itself while it has its owner.
   struct use_counts {
     std::uint32_t versions : 31 = 1;
     std::uint32_t is_shared : 1 = 0; ///< it was chosen as a base. It stays so

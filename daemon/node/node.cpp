@@ -55,13 +55,16 @@ storage::result<void> node::recover(const recovery_progress& progress, peer_repa
                             wire::feature_large_requests | wire::feature_timing | wire::feature_timetables |
                             wire::feature_links | wire::feature_keyspaces | wire::feature_packed_snapshots;
   options_.self.features &= ~options_.hidden_features;
-  options_.group.memory->format().allow();
+
   if (storage::has_member_key(outside_.files, options_.data_dir))
     return storage::error(storage::error_code::foreign, options_.data_dir,
                           "this is the directory of a HotStuff member: set cluster.protocol and cluster.charter");
   node_recovery from(recovery(), {.files = outside_.files, .entropy = outside_.entropy, .observer = outside_.observer});
   auto recovered = from.run(progress, repair);
   if (!recovered) return recovered.error();
+  const auto is_packed = storage::has_packed_marker(outside_.files, options_.data_dir);
+  if (!is_packed) return is_packed.error();
+  options_.group.memory->set_packed(*is_packed);
   directory_ = std::move(recovered->directory);
   wal_ = std::move(recovered->wal);
   members_differ_ = std::move(recovered->members_differ);

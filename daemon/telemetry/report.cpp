@@ -256,7 +256,9 @@ void name_readings(namer& n, const raw_report& r, const wire::local_identity& se
   n.now("store.keys", r.row.keys);
   n.now("store.bytes", r.row.store_bytes);
   n.now("store.history_bytes", r.row.history_bytes);
-  n.now("store.memory_bytes", r.row.store_memory_bytes());
+  // Metrics need no user, and the exact savings would tell a writer about the values of others.
+  constexpr std::int64_t step_bytes = std::int64_t{1} << 20;
+  n.now("store.memory_bytes", kv::less_saved(r.row.store_bytes, r.row.saved_bytes / step_bytes * step_bytes));
   if (r.row.settings) n.now("store.quota_bytes", r.row.settings->quota_bytes);
   n.now("store.full", r.full ? 1 : 0);
   n.now("store.corrupt", r.corrupt ? 1 : 0);

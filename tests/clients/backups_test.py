@@ -325,7 +325,8 @@ class Disks(Case):
         self.assertIn("A new snapshot replaces it", c.log(0))
 
     def test_a_deleted_keyspace_leaves_all_files(self):
-        c = self.cluster(3, ("storage.snapshot_every_bytes=4MiB", "storage.trailing_bytes=1MiB"))
+        c = self.cluster(3, ("storage.snapshot_every_bytes=4MiB", "storage.trailing_bytes=1MiB",
+                             "storage.snapshot_format=plain"))  # so that a search finds the secret
         others = ("green", "k0", "k1", "k2")
         c.create("blue", *others)
         secret = "classified" * 4

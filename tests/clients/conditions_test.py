@@ -67,14 +67,14 @@ class Members(Case):
     def test_a_store_that_fits_only_packed_stays_so(self) -> None:
         c = self.use(Packing("conditions", settings=(*STEADY, *SHORT_LOG, *LIMIT)))
         ask = at_socket(c, 0)
-        c.write(range(4000))
-        c.write(range(4000), 1)
+        for version in range(4):  # the capacity would hold all of it, but history may take only half of what is left
+            c.write(range(950), version)
         c.plain = frozenset({2})
         c.restart(2)
         eventually(lambda: ask("leader", "transfer", "n3"))
         self.assertEqual(raised("stays_packed", ask)["subject"], "n3")
         self.assertEqual([c.save(i) for i in range(3)], [3, 3, 3])
-        self.assertGreater(c.row(2)["store_bytes"], 75 << 20)  # its history stays too
+        self.assertGreater(c.row(2)["store_bytes"], 36 << 20)  # its history stays too
         ask("del", "pods/", "--prefix")
         ask("put", "last", "")
         ask("compact", str(c.row(0)["revision"]))

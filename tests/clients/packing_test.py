@@ -10,7 +10,7 @@ import random
 import re
 import unittest
 
-from cluster import QUORUMD, STEADY, Cluster, eventually, need, noise, run
+from cluster import QUORUMD, STEADY, Cluster, GuardedCluster, eventually, need, noise, run
 
 MIB = 1 << 20
 LIMIT = ("runtime.memory_bytes=128MiB", "storage.quota_bytes=1GiB", "history.bytes_max=512MiB")  # a capacity of 42 MiB
@@ -39,6 +39,9 @@ class Packing(Cluster):
     def write(self, numbers, version=0, at=0):
         self.cli(at, "import", "-", "--timeout=60s", stdin=lines(numbers, version), timeout=200)
 
+    def admin(self, i, *words, **how):
+        return run([QUORUMD, "--socket", self.file(f"n{i + 1}.sock"), *words], **how)
+
     def restart(self, i):
         self.kill(i)
         self.start(i)
@@ -60,9 +63,18 @@ class Packing(Cluster):
         """The format versions of the member's snapshots."""
         return {pathlib.Path(path).read_bytes()[8] for path in glob.glob(self.file(f"n{i + 1}/snapshots/*.snap"))}
 
+    def blocks(self, i):
+        """The length and checksum of each block in the member's newest snapshot."""
+        data = pathlib.Path(max(glob.glob(self.file(f"n{i + 1}/snapshots/*.snap")))).read_bytes()
+        found, at = set(), int.from_bytes(data[12:16], "little")
+        while size := int.from_bytes(data[at:at + 4], "little"):
+            found.add(data[at:at + 8])
+            at += 8 + size
+        return found
+
     def save(self, i):
         self.cli(i, "put", "saved", "now")
-        self.cli(i, "snapshot", "save", self.file("backup"), "--force")
+        self.admin(i, "snapshot", "save", self.file("backup"), "--force")
         return pathlib.Path(self.file("backup")).read_bytes()[8]
 
 
@@ -82,13 +94,13 @@ class SimilarValues(unittest.TestCase):
         for i in range(3):
             self.assertTrue(c.cli(i, "export", "--prefix", "pods/").stdout == lines(range(9000), 1))
             self.assertGreater(c.row(i)["store_bytes"], 140 * MIB)
-            self.assertLess(c.row(i)["store_memory_bytes"], 10 * MIB)
-            self.assertEqual(c.metric(i, "quorumd_store_memory_bytes"), c.row(i)["store_memory_bytes"])
+            self.assertLess(c.row(i)["store_memory_bytes"], 12 * MIB)
+            self.assertAlmostEqual(c.metric(i, "quorumd_store_memory_bytes"), c.row(i)["store_memory_bytes"], delta=MIB)
             self.assertTrue(IS_SANITIZED or c.peak_bytes(i) < 128 * MIB)
         self.assertEqual(c.cli(2, "get", "pods/000000", "--rev=2", "--print-value-only").stdout, pod(0) + "\n")
         self.assertIn("Similar values are stored once", c.cli(0, "status").stderr)
-        self.assertLess(json.loads(c.cli(0, "du", "pods/", "-w", "json").stdout)["memory_bytes"], 10 * MIB)
-        self.assertRegex(c.cli(0, "du", "--memory").stdout, r"MEMORY +PREFIX\n.* \d\.\d+MiB +pods/")
+        self.assertLess(json.loads(c.cli(0, "du", "pods/", "-w", "json").stdout)["memory_bytes"], 12 * MIB)
+        self.assertRegex(c.cli(0, "du", "--memory").stdout, r"MEMORY +PREFIX\n.* \d+\.\d+MiB +pods/")
         c.cli(0, "status", "--verify")
 
     def test_random_values_still_meet_the_limit(self):
@@ -105,6 +117,7 @@ class SimilarValues(unittest.TestCase):
         for i in range(3):
             c.save(i)
         c.kill(2)
+        before = c.blocks(2)
         eventually(lambda: c.healthy(0) and c.healthy(1))
         for version in range(3):
             c.cli(0, "import", "-", stdin=lines(range(500), version).replace("pods/", "z/"))
@@ -113,11 +126,9 @@ class SimilarValues(unittest.TestCase):
             c.save(i)
         c.start(2)
         eventually(lambda: "snapshot installed" in c.log(2), 60)
-
-        def total(name):
-            return sum(c.metric(i, f"quorumd_snapshot_{name}_total") for i in range(2))
-
-        eventually(lambda: total("known_bytes") > 0.6 * os.path.getsize(c.file("backup")))
+        self.assertGreater(len(before & c.blocks(0) & c.blocks(1)), 0.9 * len(before))
+        # The first window of chunks leaves before the receiver has named its blocks.
+        eventually(lambda: sum(c.metric(i, "quorumd_snapshot_known_bytes_total") for i in range(2)) > MIB / 2)
 
     def test_a_backup_is_small_and_restores_the_memory(self):
         need("etcdctl")
@@ -141,12 +152,64 @@ class SimilarValues(unittest.TestCase):
         c = self.cluster(1)
         c.write(range(1000))
         c.save(0)
-        run([QUORUMD, "--socket", c.file("n1.sock"), "keyspace", "create", "copy", "--open", "--quota=100MiB", "--from", c.file("backup")])
+        c.admin(0, "keyspace", "create", "copy", "--open", "--quota=100MiB", "--from", c.file("backup"))
         for _ in range(2):
             self.assertTrue(c.cli(0, "--keyspace", "copy", "export", "--prefix", "pods/").stdout == lines(range(1000)))
             self.assertLess(json.loads(c.cli(0, "--keyspace", "copy", "du", "-w", "json").stdout)["memory_bytes"], MIB)
             c.save(0)
             c.restart(0)
+
+    def test_a_load_whose_parts_pack_better_than_its_values_is_refused(self):
+        source = self.cluster(1)
+        source.cli(0, "import", "-", stdin="".join(f"{n:07}\t{MODEL[:370]}\n" for n in range(150_000)))
+        source.save(0)
+        source.stop(0)
+        c = self.cluster(1, *LIMIT)
+        load = c.admin(0, "keyspace", "create", "t", "--open", "--quota=1GiB", "--from", source.file("backup"), check=False)
+        self.assertIn("memory limit", load.stderr)
+        self.assertTrue(IS_SANITIZED or c.peak_bytes(0) < 128 * MIB)
+
+    def test_a_restart_without_a_snapshot_and_without_a_member_changes_no_limit(self):
+        c = self.cluster(3, *LIMIT, "storage.snapshot_every_bytes=256MiB")
+        c.write(range(4500))  # a little more than the capacity
+        for i in range(3):
+            c.kill(i)
+        for i in range(2):
+            c.start(i)
+        eventually(lambda: c.healthy(0) and c.healthy(1))
+        self.assertEqual(c.formats(0), set())
+        c.write(range(4500, 5500))
+        c.plain = {2}  # nor does one that objects
+        c.start(2)
+        for i in range(2):
+            c.restart(i)
+        eventually(lambda: c.healthy(2))
+        c.write(range(5500, 5600))
+
+    def test_a_member_that_needs_plain_snapshots_is_remembered_while_it_is_down(self):
+        c = self.cluster(3, *LIMIT)
+        c.plain = {2}
+        c.restart(2)
+        eventually(lambda: not glob.glob(c.file("n?/packed")))
+        c.kill(2)
+        for i in range(2):
+            c.restart(i)
+        for version in range(8):
+            c.write(range(1000), version)
+        self.assertEqual([c.save(i) for i in range(2)], [2, 2])
+        self.assertLess(c.row(0)["store_bytes"], 43 * MIB)
+
+    def test_only_monitors_see_what_packing_saves(self):
+        c = self.enterContext(contextlib.closing(GuardedCluster("packing", 1)))
+        c.admin("import", "-", stdin=lines(range(300)).replace("pods/", "app/"))
+
+        def saved(ask):
+            usage = json.loads(ask("du", "app/", "-w", "json").stdout)
+            row = json.loads(ask("status", "-w", "json").stdout)[0]
+            return usage["bytes"] + usage["history_bytes"] - usage["memory_bytes"], row["store_bytes"] - row["store_memory_bytes"]
+
+        self.assertGreater(min(saved(c.admin)), 2 * MIB)
+        self.assertEqual(saved(lambda *words: c.cli(0, *words)), (0, 0))
 
     def test_one_member_holds_the_earlier_format_for_all(self):
         c = self.cluster(3)

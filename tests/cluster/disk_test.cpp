@@ -390,7 +390,8 @@ TEST_CASE("a member without its snapshot fetches one as soon as its volume has r
   cluster c("disk_missing",
             {.nodes = 3,
              .set = {"storage.segment_bytes=1MiB", "storage.snapshot_every_bytes=1MiB", "storage.reserve_bytes=1MiB",
-                     "storage.trailing_entries=0", "limits.request_bytes_max=256KiB"},
+                     "storage.trailing_entries=0", "limits.request_bytes_max=256KiB",
+                     "storage.snapshot_format=plain"}, // a compressed one would fit into the reserve
              .data_root = disks_root("missing")});
   c.start_all();
   c.wait_all_healthy();

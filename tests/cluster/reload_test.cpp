@@ -1,4 +1,5 @@
 #include "tests/cluster/cluster.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -41,9 +42,8 @@ TEST_CASE("a limit on file sizes counts as a full disk") {
                              .file_bytes = 3 * 1024 * 1024});
   c.start_all();
   c.wait_all_healthy();
-  const std::string value(100 * 1024, 'v');
   for (int i = 0; i < 60; ++i) {
-    const command_result put = c.at(0, {"put", "key" + std::to_string(i), value});
+    const command_result put = c.at(0, {"put", "key" + std::to_string(i), "-"}, noise(100'000, i));
     REQUIRE(put.code != 64);
     if (put.code != 0) break;
   }

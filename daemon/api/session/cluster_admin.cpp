@@ -146,12 +146,14 @@ void cluster_admin::hide_tenants(client::status_row& row) const {
   row.routes->default_certificates.clear();
 }
 
-/// The hashes tell about all keys, so they need the right to inspect.
+/// The hashes tell about all keys, and so does the exact memory of packed values. So they need the right to inspect.
 void cluster_admin::hide_hashes(client::status_row& row) const {
   if (may_inspect(row)) return;
   row.marks.clear();
   for (client::group_report& g : row.further) g.marks.clear();
   row.keys_hash = 0;
+  row.saved_bytes = 0;
+  row.stores_bytes = row.stores_bytes >> 20U << 20U;
 }
 
 std::vector<cluster_admin::alarm> cluster_admin::alarms() const {

@@ -92,20 +92,22 @@ int run_du(const invocation& in) {
 } // namespace
 
 command_spec du_command() {
-  return {.name = "du",
-          .summary = "show keys, size and history by prefix",
-          .arguments = {{.name = "PREFIX", .optional = true}},
-          .options = {{"depth", "1", option_kind::count, "levels of folders below PREFIX"},
-                      {"limit", "N", option_kind::positive, "show only the N largest"},
-                      {"memory", "", option_kind::flag, "add the column MEMORY"},
-                      {"stale", "", option_kind::flag, "read the asked node's own state, which may lag"}},
-          .details =
-              "Slashes separate folders. Each key counts in one row, and the largest row comes first. SIZE and\n"
-              "HISTORY are what the quota counts; a compaction frees HISTORY. MEMORY is what both take in the member\n"
-              "that answers, which stores similar values once. It needs the right to read the prefix. Writes\n"
-              "continue meanwhile, so the figures are not those of one revision.",
-          .examples = {"quorumd du", "quorumd du /registry/ --depth 2 --limit 10"},
-          .run = run_du};
+  return {
+      .name = "du",
+      .summary = "show keys, size and history by prefix",
+      .arguments = {{.name = "PREFIX", .optional = true}},
+      .options = {{"depth", "1", option_kind::count, "levels of folders below PREFIX"},
+                  {"limit", "N", option_kind::positive, "show only the N largest"},
+                  {"memory", "", option_kind::flag, "add the column MEMORY"},
+                  {"stale", "", option_kind::flag, "read the asked node's own state, which may lag"}},
+      .details =
+          "Slashes separate folders. Each key counts in one row, and the largest row comes first. SIZE and\n"
+          "HISTORY are what the quota counts; a compaction frees HISTORY. MEMORY is what both take in the member\n"
+          "that answers, which stores similar values once. It needs the right to read the prefix. MEMORY also needs\n"
+          "the role quorumd:monitor, and is the sum of both otherwise. Writes continue meanwhile, so the figures are\n"
+          "not those of one revision.",
+      .examples = {"quorumd du", "quorumd du /registry/ --depth 2 --limit 10"},
+      .run = run_du};
 }
 
 } // namespace quorumd::cli

@@ -71,21 +71,20 @@ std::uint64_t apply_queues::memory_bytes() const {
 void apply_queues::count_memory() {
   const applier& root = *root_.state;
   const std::uint64_t plain = stored_bytes();
+  const std::uint64_t plain_history = root.store().history_bytes() + history_bytes_;
   if (plain != counted_.plain_bytes) memory_->plain_resized(counted_.plain_bytes, plain);
-  snapshot_format_choice& format = memory_->format();
-  if (!format.is_packed() && (root.began_packed() || (format.is_undecided() && !memory_->fits_memory_plain())))
-    format.stores_were_packed(memory_->fits_plain());
+  if (plain_history != counted_.plain_history_bytes)
+    memory_->plain_history_resized(counted_.plain_history_bytes, plain_history);
   const kv::packing_savings saved = savings();
   const std::uint64_t all = kv::less_saved(plain, saved.all_bytes());
   const std::uint64_t history =
-      root.compacts_for_memory()
-          ? std::min(all, kv::less_saved(root.store().history_bytes() + history_bytes_, saved.history_bytes))
-          : 0;
+      root.compacts_for_memory() ? std::min(all, kv::less_saved(plain_history, saved.history_bytes)) : 0;
   const std::uint64_t besides =
       root.store().accounts().bytes() + account_bytes_ + others_.size() * empty_keyspace_bytes;
   const usage now{.live_bytes = all - history + besides,
                   .history_bytes = history,
                   .plain_bytes = plain,
+                  .plain_history_bytes = plain_history,
                   .stores = 1 + others_.size()};
   const usage before = std::exchange(counted_, now);
   if (now.live_bytes != before.live_bytes) memory_->resized(before.live_bytes, now.live_bytes);
@@ -102,6 +101,7 @@ const applier* apply_queues::find(kv::keyspace_id id) const {
 applier::state apply_queues::replace(applier::state s) {
   if (s.store->is_outline() != root_.state->is_loading()) memory_->count_loading(s.store->is_outline());
   reached_ = s.store->applied();
+  if (s.is_packed) memory_->set_packed(true); // its store may fit only so
   marks_.clear();
   timelines_ = {{reached_, s.store->timelines().newest()}};
   for (auto& [id, q] : others_) q.timeline.reset();
@@ -223,11 +223,14 @@ void apply_queues::count(queue& q) {
   if (q.id) {
     stored_bytes_ -= std::exchange(q.stored_bytes, q.state->store().stored_bytes());
     stored_bytes_ += q.stored_bytes;
-    history_bytes_ -= std::exchange(q.history_bytes, q.state->store().history_bytes());
+    // A tenant without settings holds the parts of a load. Nothing compacts them, and the store that they become may
+    // not pack as well.
+    const kv::store& s = q.state->store();
+    history_bytes_ -= std::exchange(q.history_bytes, s.settings() ? s.history_bytes() : 0);
     history_bytes_ += q.history_bytes;
     account_bytes_ -= std::exchange(q.account_bytes, q.state->store().accounts().bytes());
     account_bytes_ += q.account_bytes;
-    saved_ = saved_ - std::exchange(q.saved, q.state->store().savings());
+    saved_ = saved_ - std::exchange(q.saved, s.settings() ? s.savings() : kv::packing_savings());
     saved_ = saved_ + q.saved;
   }
   if (!q.state->drained()) return;

@@ -47,7 +47,9 @@ class apply_queues {
       , sinks_(sinks)
       , memory_(std::move(memory))
       , reached_(root.applied())
-      , timelines_{{reached_, root.store().timelines().newest()}} {}
+      , timelines_{{reached_, root.store().timelines().newest()}} {
+    if (root.began_packed()) memory_->set_packed(true);
+  }
 
   // --- for the owner ---
   void set_owner(owner& o) { owner_ = &o; }
@@ -94,7 +96,7 @@ class apply_queues {
   /// Bytes in all queues; 0 without a catalog.
   [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
   [[nodiscard]] std::uint64_t stored_bytes() const { return root_.state->store().stored_bytes() + stored_bytes_; }
-  /// stored_bytes() as the budget counts it. A snapshot has at most about that size.
+  /// stored_bytes() as the budget counts it. The next snapshot has at most about that size.
   [[nodiscard]] std::uint64_t memory_bytes() const;
   [[nodiscard]] memory_budget& memory() const { return *memory_; }
   /// As applier::marks(), with the sum of all keyspaces' hashes.
@@ -127,6 +129,7 @@ class apply_queues {
     std::uint64_t live_bytes = 0;
     std::uint64_t history_bytes = 0;
     std::uint64_t plain_bytes = 0;
+    std::uint64_t plain_history_bytes = 0;
     std::uint64_t stores = 0;
   };
   struct open_mark {
@@ -138,7 +141,7 @@ class apply_queues {
     const std::uint64_t limit = memory_->heap().limit();
     return queued_bytes_ < queued_bytes_max && (limit == 0 || queued_bytes_ <= limit / 32);
   }
-  /// Of all keyspaces, as the budget counts them.
+  /// The sum over all keyspaces, as the budget counts it.
   [[nodiscard]] kv::packing_savings savings() const;
   void route(entry e);
   void begin_timeline(const entry& leader_start);
@@ -158,6 +161,7 @@ class apply_queues {
   const std::shared_ptr<memory_budget> memory_;
   usage counted_;                                                      ///< this group's part of the budget
   const std::shared_ptr<bool> open_visits_ = std::make_shared<bool>(); ///< each visit that waits holds a copy
+
   bool shared_ = false;
   bool outdated_snapshot_ = false;
   log_index reached_;

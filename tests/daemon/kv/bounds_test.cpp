@@ -1,5 +1,6 @@
 #include "tests/daemon/kv/text.hpp"
 
+#include "daemon/kv/reading.hpp"
 #include "daemon/kv/snapshot.hpp"
 
 #include <doctest/doctest.h>

@@ -1,3 +1,4 @@
+#include "daemon/kv/reading.hpp"
 #include "tests/daemon/kv/text.hpp"
 
 #include <doctest/doctest.h>

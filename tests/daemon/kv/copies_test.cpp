@@ -1,3 +1,4 @@
+#include "daemon/kv/reading.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "tests/daemon/kv/text.hpp"
 

@@ -1,5 +1,6 @@
 #include "tests/daemon/kv/model.hpp"
 
+#include "daemon/kv/reading.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "daemon/kv/split_answer.hpp"
 #include "tests/daemon/kv/text.hpp"

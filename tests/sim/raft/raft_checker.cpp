@@ -129,7 +129,7 @@ std::string raft_checker::why_not_settled() const {
     if (cluster_.the_node(id).log().lacks_entries()) return name_of(id) + " lacks the entries that it has lost";
     if (std::ranges::count(cluster_.with_data(), id) != 0 && !cluster_.the_node(id).the_keyspace().store().settings())
       return name_of(id) + " lacks the cluster's settings";
-    const bool is_packed = all.front().group.queues().memory().format().is_packed();
+    const bool is_packed = all.front().group.queues().memory().is_packed();
     // A member that is listed but never comes leaves the format as it was.
     if (is_packed != std::ranges::all_of(members(), reads_packed) &&
         (is_packed ? all.front().group.queues().memory().fits_plain() : members().size() == roster().records.size()))

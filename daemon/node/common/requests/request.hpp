@@ -5,6 +5,7 @@
 #include "coro/clock.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/keyspace_id.hpp"
+#include "daemon/kv/reading.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/node/common/measuring/stage_timer.hpp"

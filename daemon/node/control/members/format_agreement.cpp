@@ -1,8 +1,11 @@
 #include "daemon/node/control/members/format_agreement.hpp"
 
 #include "config/phrases/phrases.hpp"
+#include "consensus/storage/data_directory.hpp"
 #include "daemon/health/catalog.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -25,26 +28,55 @@ health::condition stays_packed(const std::string& name) {
 
 } // namespace
 
-void format_agreement::maintain(const roster& members, health::board& conditions) {
+void format_agreement::maintain(const roster& members, std::size_t groups) {
   constexpr std::uint64_t feature = wire::feature_packed_snapshots;
+  const wire::local_identity& self = context_.options.self;
   std::optional<std::string> objects;
-  if ((self_.features & feature) == 0) objects = self_.name;
+  if ((self.features & feature) == 0) objects = self.name;
   bool has_met_all = true;
   for (const auto& [id, record] : members.records) {
-    if (id == self_.id) continue;
-    const std::optional<bool> supports = last_knew(peers_, id, feature);
-    if (supports == false && !objects) objects = peers_.at(id).name;
+    if (id == self.id) continue;
+    const std::optional<bool> supports = last_knew(context_.peers, id, feature);
+    if (supports == false && !objects) objects = context_.peers.at(id).name;
     has_met_all = has_met_all && supports.has_value();
   }
-  snapshot_format_choice& format = budget_.format();
-  if (objects)
-    format.one_objects(budget_.fits_plain());
-  else if (has_met_all)
-    format.all_support();
-  const std::string overruled = format.is_packed() ? objects.value_or("") : "";
+  was_packed_ = was_packed_ || budget_.is_packed();
+  const bool can_judge = objects && has_replayed(groups);
+  // This member may have given way while it lagged, and the leader has not.
+  const bool must_return = was_packed_ && budget_.far_exceeds_plain();
+  if ((!objects && has_met_all) || must_return)
+    budget_.set_packed(true);
+  else if (can_judge && budget_.fits_plain())
+    budget_.set_packed(false);
+
+  const bool is_packed = budget_.is_packed();
+  if (!saved_ && !was_packed_) saved_ = false;
+  if (saved_ != is_packed && context_.loop.now() >= save_at_) {
+    save_at_ = coro::time_point::max();
+    context_.tasks.spawn(save(is_packed));
+  }
+  budget_.set_plain_for(is_packed ? "" : objects.value_or(""));
+  const std::string overruled = is_packed && can_judge ? *objects : "";
   if (std::exchange(overruled_, overruled) == overruled) return;
-  conditions.post("format",
-                  overruled.empty() ? std::vector<health::condition>() : std::vector{stays_packed(overruled)});
+  context_.machine.conditions().post("format", overruled.empty() ? std::vector<health::condition>()
+                                                                 : std::vector{stays_packed(overruled)});
+}
+
+/// Whether the stores of all groups have at least their size from before the start.
+bool format_agreement::has_replayed(std::size_t groups) const {
+  if (groups <= 1) return context_.machine.ready().holds();
+  const group_board::standings all = context_.outside.board.groups();
+  return all.size() >= groups && std::ranges::all_of(all, [](const auto& one) { return one.second.ready; });
+}
+
+coro::task<void> format_agreement::save(bool is_packed) {
+  constexpr auto retry_after = std::chrono::seconds(5);
+  auto job = [&outside = context_.outside, is_packed] {
+    return storage::set_packed_marker(outside.snapshots.files, outside.data_dir, is_packed);
+  };
+  const storage::result<void> done = co_await context_.on_worker(std::move(job));
+  saved_ = done ? std::optional(is_packed) : std::nullopt;
+  save_at_ = context_.loop.now() + (done ? coro::duration() : retry_after);
 }
 
 } // namespace quorumd::node

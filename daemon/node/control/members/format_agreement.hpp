@@ -1,32 +1,40 @@
 #pragma once
 
-#include "daemon/health/board.hpp"
-#include "daemon/node/common/members/peer_map.hpp"
+#include "coro/task.hpp"
 #include "daemon/node/common/members/roster.hpp"
-#include "daemon/node/state/memory_budget.hpp"
-#include "wire/handshake.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 
+#include <cstddef>
+#include <optional>
 #include <string>
 
 namespace quorumd::node {
 
-/// Follows the members' support of packed snapshots, and tells the node's snapshot_format_choice. Belongs to the first
-/// group's loop.
+/// Decides whether this member writes packed snapshots (memory_budget::is_packed()), and keeps that in its data
+/// directory. So neither a restart nor a member that is down changes it. Belongs to the first group's loop.
+///
+/// The format becomes packed when this member has met all others and each supports it, or when it loads such a
+/// snapshot. It becomes plain when a member objects, unless counting whole values would cost any history or put. So one
+/// member with an old program or a wrong setting harms nobody else.
 class format_agreement {
  public:
-  format_agreement(const wire::local_identity& self, const peer_map& peers, memory_budget& budget)
-      : self_(self)
-      , peers_(peers)
-      , budget_(budget) {}
+  explicit format_agreement(const raft_context& c)
+      : context_(c)
+      , budget_(c.machine.queues().memory()) {}
 
   /// Called a few times a second.
-  void maintain(const roster& members, health::board& conditions);
+  void maintain(const roster& members, std::size_t groups);
 
  private:
-  const wire::local_identity& self_;
-  const peer_map& peers_;
+  [[nodiscard]] bool has_replayed(std::size_t groups) const;
+  [[nodiscard]] coro::task<void> save(bool is_packed);
+
+  const raft_context& context_;
   memory_budget& budget_;
-  std::string overruled_; ///< the member that needs plain snapshots and does not get them; empty: none
+  bool was_packed_ = false;   ///< at any time since the start
+  std::optional<bool> saved_; ///< the marker on the disk; empty: not known
+  coro::time_point save_at_;  ///< the earliest next attempt
+  std::string overruled_;     ///< the member that needs plain snapshots and does not get them; empty: none
 };
 
 } // namespace quorumd::node

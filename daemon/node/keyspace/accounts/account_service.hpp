@@ -42,6 +42,10 @@ class account_service final : public request_queue {
   [[nodiscard]] std::optional<kv::error> objection_to(const read_request& r, const kv::command* transaction);
   /// The same for a question about leases.
   [[nodiscard]] std::optional<kv::error> objection_to_question(const read_request& r);
+  /// The memory of a packed value tells its writer something about its base, which may be somebody else's value.
+  [[nodiscard]] bool may_see_savings(const read_request& r) const {
+    return context_.state.store().allows(caller_of(r.by), kv::action::inspect).has_value();
+  }
   /// Answers a question about users and roles.
   void answer(const read_request& r);
   /// Tells the log which tokens were used; called a few times a second.

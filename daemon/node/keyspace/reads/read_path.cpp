@@ -1,5 +1,6 @@
 #include "daemon/node/keyspace/reads/read_path.hpp"
 
+#include "daemon/kv/reading.hpp"
 #include "daemon/kv/split_answer.hpp"
 #include "daemon/node/keyspace/reads/later_pages.hpp"
 
@@ -7,6 +8,7 @@
 #include <memory>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace quorumd::node {
 namespace {
@@ -18,6 +20,12 @@ std::size_t found_bytes(const kv::result<kv::range_reply>& found) {
   if (found)
     for (const kv::key_value_view& v : found->kvs) sum += kv::item_bytes(v);
   return sum;
+}
+
+void hide_savings(kv::range_reply& found) {
+  auto rows = std::make_shared<std::vector<kv::folder_usage>>(*found.usage);
+  for (kv::folder_usage& row : *rows) row.saved_bytes = 0;
+  found.usage = std::move(rows);
 }
 
 /// Whether a reply of that size must wait. A reply that can continue in pages never does.
@@ -142,6 +150,7 @@ read_server::slice read_path::serve(read_request& r) {
   if (!done) return s;
   if (r.transaction.empty()) {
     auto found = reading.take_range();
+    if (found && found->usage && !accounts_.may_see_savings(r)) hide_savings(*found);
     if (gets_cursor(r, found_bytes(found))) leave_to_pages(*found, r.range, r.paging);
     pins_.keep_rest(store, r, found, context_.loop.now());
     s.bytes += answer(r, found).bytes;

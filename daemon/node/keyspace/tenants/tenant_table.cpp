@@ -15,7 +15,7 @@ namespace {
 
 /// Call it for a store that is about to go. Only a large one counts, or many small ones could prevent every snapshot.
 void release_from_snapshot(const kv::store& s, apply_queues& group) {
-  if (s.is_pinned() && s.memory_bytes() > group.memory_bytes() / 8) group.outdate_snapshot();
+  if (s.is_pinned() && kv::memory_bytes_of(s) > group.memory_bytes() / 8) group.outdate_snapshot();
 }
 
 } // namespace

@@ -94,9 +94,8 @@ void snapshot_taker::lower_peak() {
 
 /// A member that needs the plain format must be able to get this one's snapshot, or to start from it.
 void snapshot_taker::follow_format() {
-  const snapshot_format_choice& format = context_.machine.queues().memory().format();
   const bool is_packed = newest_is_packed_.value_or(context_.state.began_packed());
-  if (is_packed && !format.is_packed() && !format.is_undecided()) take_now();
+  if (is_packed && !context_.machine.queues().memory().is_packed()) take_now();
 }
 
 void snapshot_taker::applied() {
@@ -275,7 +274,7 @@ void snapshot_taker::end_blocks() {
 
 coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   mark_ = mark_at(context_.machine.queues().reached());
-  const bool is_packed = context_.machine.queues().memory().format().is_packed();
+  const bool is_packed = context_.machine.queues().memory().is_packed();
   blocks_.emplace(context_.machine.queues(), ready_, is_packed ? kv::snapshot_scope::packed : kv::snapshot_scope::all);
   stored_bytes_ = context_.machine.queues().memory_bytes();
   peak_.snapshot_began(stored_bytes_);

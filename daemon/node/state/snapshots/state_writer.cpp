@@ -146,7 +146,7 @@ storage::result<storage::snapshot_file> write_state(storage::file_system& files,
     if (block.bytes().empty()) continue;
     if (auto written = (*writer)->append(block.bytes()); !written) return written.error();
     done += block.bytes().size();
-    if (progress) progress(done, state.is_packed ? state.store->memory_bytes() : state.store->stored_bytes());
+    if (progress) progress(done, state.is_packed ? kv::memory_bytes_of(*state.store) : state.store->stored_bytes());
   }
   return (*writer)->finish();
 }

@@ -88,8 +88,8 @@ TEST_CASE("only a packed snapshot may have packed values") {
   CHECK_FALSE(state_builder().take(all.front()).has_value());
   const applier::state built = build(all, true).value();
   CHECK(built.is_packed);
-  CHECK(built.store->memory_bytes() == store.memory_bytes());
-  CHECK(built.store->memory_bytes() < store.stored_bytes());
+  CHECK(kv::memory_bytes_of(*built.store) == kv::memory_bytes_of(store));
+  CHECK(kv::memory_bytes_of(*built.store) < store.stored_bytes());
 }
 
 // Several sections may share a block.
