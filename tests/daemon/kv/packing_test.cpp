@@ -197,8 +197,8 @@ TEST_CASE("random values stop the search, which neither hurts known families nor
   CHECK(saved(s) > before + 1800);
   before = saved(s);
   for (int n = 0; n != 300; ++n) write(s, "later", source.edited(later));
-  CHECK(saved(s) > before + 150 * 1800);
-  CHECK(saved(s) < before + 298 * 2000); // the first ones were not tried
+  CHECK(saved(s) > before + 270'000); // more than half of them
+  CHECK(saved(s) < before + 596'000); // the first ones were not tried
 }
 
 TEST_CASE("a key leaves a base that fits it only poorly") {
