@@ -178,6 +178,28 @@ result<void> check_log_is_there(file_system& fs, log_extent& extent, const std::
                "or treat this member as lost (docs/operating/troubleshooting.md says how to go on)");
 }
 
+constexpr const char* packed_name = "packed";
+
+// A marker is a file whose existence says something. Each change of it is durable.
+
+result<bool> has_marker(file_system& fs, const std::string& marker) {
+  const result<std::unique_ptr<file>> found = fs.open(marker, file_system::mode::read);
+  if (!found && found.error().code != error_code::not_found) return found.error();
+  return found.has_value();
+}
+
+result<void> create_marker(file_system& fs, const std::string& marker) {
+  const result<std::unique_ptr<file>> made = fs.open(marker, file_system::mode::truncate);
+  if (!made) return made.error();
+  return fs.sync_directory(parent_of(marker));
+}
+
+result<void> remove_marker(file_system& fs, const std::string& marker) {
+  const result<void> removed = fs.remove(marker);
+  if (!removed && removed.error().code != error_code::not_found) return removed;
+  return fs.sync_directory(parent_of(marker));
+}
+
 } // namespace
 
 result<identity> read_identity(file_system& fs, const std::string& path) {
@@ -298,37 +320,24 @@ result<void> write_corruption_marker(file_system& fs, const std::string& path, c
   if (!why.empty())
     return replace_file(fs, join(path, corruption_marker_name(group)),
                         bytes_of(why.substr(0, corruption_marker_bytes_max)));
-  const result<void> removed = fs.remove(join(path, corruption_marker_name(group)));
-  if (!removed && removed.error().code != error_code::not_found) return removed;
-  return fs.sync_directory(path);
+  return remove_marker(fs, join(path, corruption_marker_name(group)));
 }
 
 result<bool> has_packed_marker(file_system& fs, const std::string& path) {
-  const auto found = fs.open(join(path, "packed"), file_system::mode::read);
-  if (!found && found.error().code != error_code::not_found) return found.error();
-  return found.has_value();
+  return has_marker(fs, join(path, packed_name));
 }
 
 result<void> set_packed_marker(file_system& fs, const std::string& path, bool exists) {
-  const std::string marker = join(path, "packed");
-  if (exists) {
-    if (const auto made = fs.open(marker, file_system::mode::truncate); !made) return made.error();
-  } else if (result<void> removed = fs.remove(marker); !removed && removed.error().code != error_code::not_found) {
-    return removed;
-  }
-  return fs.sync_directory(path);
+  if (exists) return create_marker(fs, join(path, packed_name));
+  return remove_marker(fs, join(path, packed_name));
 }
 
 result<bool> has_diverged(file_system& fs, const std::string& path, group_id group) {
-  const result<std::unique_ptr<file>> f = fs.open(diverged_path(path, group), file_system::mode::read);
-  if (!f && f.error().code != error_code::not_found) return f.error();
-  return f.has_value();
+  return has_marker(fs, diverged_path(path, group));
 }
 
 result<void> mark_diverged(file_system& fs, const std::string& path, group_id group) {
-  const result<std::unique_ptr<file>> f = fs.open(diverged_path(path, group), file_system::mode::truncate);
-  if (!f) return f.error();
-  return fs.sync_directory(path);
+  return create_marker(fs, diverged_path(path, group));
 }
 
 result<void> clear_diverged(file_system& fs, const std::string& path, group_id group) {
