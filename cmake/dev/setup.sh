@@ -24,7 +24,7 @@ client_packages=("${test_packages[@]}" chromium etcd-server golang-go golang-etc
   patroni postgresql prometheus vde-wirefilter vdeplug python3-yaml containerd containernetworking-plugins iptables runc)
 # The rivals of ./dev bench peers, and the clients of the benchmarks.
 peer_packages=(etcd-server linux-perf nghttp2-client zookeeper libraft-dev libuv1-dev golang-go golang-github-hashicorp-raft-dev
-  golang-github-hashicorp-raft-boltdb-dev)
+  golang-github-hashicorp-raft-boltdb-dev golang-etcd-server-dev)
 
 # shellcheck disable=SC2120 # the dispatcher passes the arguments of ./dev setup
 cmd_setup() {

@@ -132,10 +132,7 @@ void multiplexer::take_frame(const frame_head& h, std::span<const std::byte> con
   case frame_type::push_promise:
     return fail(error_code::protocol_error);
   case frame_type::ping:
-    if (h.stream != 0) return fail(error_code::protocol_error);
-    if (content.size() != 8) return fail(error_code::frame_size_error);
-    if (h.has(flag_ack)) return;
-    return say(frame_type::ping, flag_ack, 0, {load_be(content.data(), 4), load_be(content.data() + 4, 4)});
+    return take_ping(h, content);
   case frame_type::goaway:
     if (h.stream != 0) return fail(error_code::protocol_error);
     if (content.size() < 8) return fail(error_code::frame_size_error);
@@ -145,6 +142,17 @@ void multiplexer::take_frame(const frame_head& h, std::span<const std::byte> con
     return take_window(h, content);
   }
   // Ignore unknown types (RFC 9113, 5.5).
+}
+
+void multiplexer::take_ping(const frame_head& h, std::span<const std::byte> content) {
+  if (h.stream != 0) return fail(error_code::protocol_error);
+  if (content.size() != 8) return fail(error_code::frame_size_error);
+  if (h.has(flag_ack)) return;
+  const std::uint32_t payload[] = {load_be(content.data(), 4), load_be(content.data() + 4, 4)};
+  if (std::ranges::equal(payload, probe_pacer::payload) && probes_.hold())
+    answer_probe();
+  else
+    say(frame_type::ping, flag_ack, 0, {payload[0], payload[1]});
 }
 
 void multiplexer::begin_data(const frame_head& h) {

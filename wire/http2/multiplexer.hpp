@@ -6,6 +6,7 @@
 #include "wire/http2/hpack_decoder.hpp"
 #include "wire/http2/hpack_encoder.hpp"
 #include "wire/http2/http2_frame.hpp"
+#include "wire/http2/probe_pacer.hpp"
 #include "wire/http2/request_rules.hpp"
 
 #include <absl/container/flat_hash_map.h>
@@ -99,6 +100,8 @@ class multiplexer {
   void drop(std::int32_t id);
   /// Frees memory that was not needed since the last call. Call it at intervals.
   void trim() { spare_.trim(); }
+  /// Call it several times a second. Returns whether it has caused output.
+  [[nodiscard]] bool tick();
   /// Bytes of bodies that were not sent yet.
   [[nodiscard]] std::size_t unsent() const { return unsent_; }
   /// Bytes that the other end accepts on the stream now, regardless of the connection's window.
@@ -165,6 +168,7 @@ class multiplexer {
   [[nodiscard]] bool read_block(std::span<const std::byte> block, stream* to);
   void remember(std::span<const std::byte> block, const stream& s);
   void take_reset(const frame_head& h, std::span<const std::byte> content);
+  void take_ping(const frame_head& h, std::span<const std::byte> content);
   void take_settings(const frame_head& h, std::span<const std::byte> content);
   void take_window(const frame_head& h, std::span<const std::byte> content);
   [[nodiscard]] bool is_idle(std::int32_t id) const { return id > last_id_ || id % 2 == 0; }
@@ -184,6 +188,8 @@ class multiplexer {
   void say(frame_type t, std::uint8_t flags, std::int32_t id, std::initializer_list<std::uint32_t> words);
   /// Reserves the content of a control frame.
   std::byte* say_frame(const frame_head& h);
+  /// Returns whether an answer was due.
+  bool answer_probe();
   void make_ready(stream& s);
   /// Sends one turn's share of the stream. Returns false if it is closed or has to wait.
   bool send_some(stream& s, wire::byte_buffer& out);
@@ -203,6 +209,7 @@ class multiplexer {
   stream_list blocked_;                       ///< streams that wait for the connection's window
   wire::byte_buffer said_;                    ///< control frames, which are sent first
   wire::byte_buffer block_out_;               ///< buffer for a header block
+  probe_pacer probes_;
   std::size_t unsent_ = 0;
   bool all_stand_ = false; ///< no body has moved since is_held_up()
 

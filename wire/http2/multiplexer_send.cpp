@@ -31,6 +31,21 @@ void multiplexer::send(wire::byte_buffer& out, std::size_t bytes_max) {
     ready_.pop_front();
     if (send_some(s, out)) ready_.push_back(s);
   }
+  if (!answer_probe()) return;
+  out.append(said_.bytes());
+  said_.clear();
+}
+
+bool multiplexer::tick() {
+  probes_.tick();
+  return answer_probe();
+}
+
+bool multiplexer::answer_probe() {
+  if (!probes_.is_due() || failed_) return false;
+  say(frame_type::ping, flag_ack, 0, {probe_pacer::payload[0], probe_pacer::payload[1]});
+  probes_.answered(static_cast<std::size_t>(first_window_));
+  return true;
 }
 
 bool multiplexer::wants_to_send() const {
@@ -120,6 +135,7 @@ bool multiplexer::send_body(stream& s, wire::byte_buffer& out) {
   s.window -= static_cast<std::int64_t>(n);
   window_ -= static_cast<std::int64_t>(n);
   unsent_ -= n;
+  probes_.sent(n);
   s.stands = all_stand_ = false;
   handler_.body_left(s.id, n);
   return true;

@@ -17,15 +17,16 @@ target_link_libraries(bench_everyday_floor PRIVATE quorumd_flags quorumd_metrics
 
 add_dependencies(long_tests bench_floor bench_peers_load bench_everyday bench_everyday_floor bench_large)
 
-# These two need the packages of their libraries, so no other target depends on them. compare.py builds them after it
-# has checked the packages.
+# These need the packages of their libraries, so no other target depends on them. The scripts build them on demand.
 add_executable(bench_libraft_server EXCLUDE_FROM_ALL libraft_server.cpp)
 target_link_libraries(bench_libraft_server PRIVATE quorumd_flags raft uv)
 
-add_custom_target(bench_hashicorp_server VERBATIM
-  COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS= CGO_ENABLED=0
-          GOCACHE=${CMAKE_CURRENT_BINARY_DIR}/go-cache
-          go build -o bench_hashicorp_server ${CMAKE_CURRENT_SOURCE_DIR}/hashicorp_server.go)
+foreach(name hashicorp_server everyday_go)
+  add_custom_target(bench_${name} VERBATIM
+    COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS= CGO_ENABLED=0
+            GOCACHE=${CMAKE_CURRENT_BINARY_DIR}/go-cache
+            go build -o bench_${name} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.go)
+endforeach()
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT QUORUMD_SANITIZE)
   add_test(NAME bench/peers COMMAND ${bench_python} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py ${PROJECT_BINARY_DIR})

@@ -53,6 +53,13 @@ class Compare(unittest.TestCase):
             for load in ("300 updates", "300 reads"):
                 self.assertGreater(table.number("CPU, us", load, way), 0)
 
+    @unittest.skipUnless(can_count() and pathlib.Path("/usr/share/gocode/src/go.etcd.io").exists(), "needs perf and etcd's Go client")
+    def test_the_probes_of_the_go_client_cause_few_writes(self) -> None:
+        words = [sys.executable, pathlib.Path(__file__).with_name("everyday.py"), sys.argv[1], "--quick", "--without-etcd", "--go",
+                 "--without-floor", "--system-calls", "--updates=100", "--seconds=2"]
+        tables = parse_tables(subprocess.run(words, stdout=subprocess.PIPE, text=True, check=True).stdout)
+        self.assertLess(tables["system-calls-go"].number("calls", "100 updates", "quorumd", "sendto"), 13)
+
     @unittest.skipUnless(can_count(), "perf cannot count system calls")
     def test_the_floor_writes_and_sends_no_more_than_it_says(self) -> None:
         words = [sys.executable, pathlib.Path(__file__).with_name("everyday.py"), sys.argv[1], "--quick", "--without-etcd",

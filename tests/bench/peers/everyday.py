@@ -39,9 +39,10 @@ class Plan:
     measures_idle: bool = True
     has_pods: bool = False  # instead of random values
     uses_tls: bool = False
+    go_client: pathlib.Path | None = None  # it sends the load instead of bench_everyday
 
     def table(self, name: str) -> str:
-        return name + "-tls" * self.uses_tls + "-pods" * self.has_pods
+        return name + "-tls" * self.uses_tls + "-pods" * self.has_pods + "-go" * bool(self.go_client)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -132,8 +133,12 @@ class Subject(Way):
         cleanup.callback(cluster.stop)
         cluster.start()
         cluster.leader()
-        super().__init__(name, [cluster.build / "tests/bench/peers/bench_everyday", str(plan.keys), "pods" if plan.has_pods else "random",
-                                cluster.certificates or "", *cluster.addresses], cleanup)
+        about = ["pods" if plan.has_pods else "random", cluster.certificates or "", *cluster.addresses]
+        words = [cluster.build / "tests/bench/peers/bench_everyday", str(plan.keys), *about]
+        if plan.go_client:
+            subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True)  # only fills the store
+            words = [plan.go_client, *about]
+        super().__init__(name, words, cleanup)
         self.report()
         wait_until_idle(cluster.pids(), patience=10)
 
@@ -206,6 +211,7 @@ def compare(subjects: list, floors: list, plan: Plan) -> None:
                 "compaction follows every five seconds. Reads are linearizable. CPU, wake-ups and system calls are sums "
                 "over the members for one call, and CPU includes the kernel's threads. Each figure is the median of "
                 f"{plan.rounds} alternating rounds of {plan.seconds} s; system calls are counted in one further round."
+                + (" The clients use etcd's library for Go." if plan.go_client else "")
                 + (" Clients and members use TLS, and show certificates." if plan.uses_tls else "")
                 + (" The floor is three processes of one thread that only write their logs as quorumd does, and send the "
                    "answer and three events. They need 6.7 messages if the leader syncs before it sends, and 9.7 if all "
@@ -220,6 +226,11 @@ def compare(subjects: list, floors: list, plan: Plan) -> None:
                     "The mean of the three members, with these keys and watches.")
 
 
+def build_go_client(build: pathlib.Path) -> pathlib.Path:
+    output_of(["cmake", "--build", build, "--target", "bench_everyday_go"], timeout=900)
+    return build / "tests/bench/peers/bench_everyday_go"
+
+
 def plan_of(arguments: argparse.Namespace) -> Plan:
     plan = Plan(keys=1000, rounds=1, seconds=0.3, idle_seconds=0) if arguments.quick else Plan()
     if arguments.pods:
@@ -227,7 +238,7 @@ def plan_of(arguments: argparse.Namespace) -> Plan:
     chosen = tuple((kind, rate) for kind in ("reads", "updates") for rate in sorted(set(getattr(arguments, kind))))
     return dataclasses.replace(plan, loads=chosen or plan.loads, measures_idle=not chosen, lists_calls=arguments.system_calls,
                                rounds=arguments.rounds or plan.rounds, seconds=arguments.seconds or plan.seconds,
-                               uses_tls=arguments.tls)
+                               uses_tls=arguments.tls, go_client=build_go_client(arguments.build) if arguments.go else None)
 
 
 def main() -> None:
@@ -239,6 +250,7 @@ def main() -> None:
     parser.add_argument("--without-floor", action="store_true")
     parser.add_argument("--tls", action="store_true", help="clients and members use TLS with certificates; without the floor")
     parser.add_argument("--pods", action="store_true", help="values like pods of 10 KB, instead of 2 KiB of random bytes; without the floor")
+    parser.add_argument("--go", action="store_true", help="the clients use etcd's library for Go")
     for kind in ("updates", "reads"):
         parser.add_argument(f"--{kind}", metavar="RATE", type=positive(int), action="append", default=[],
                             help=f"{kind} a second, instead of the usual loads and the idle member; may be repeated")

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -271,6 +272,44 @@ TEST_CASE("http2: either end announces its end") {
   other.s.answer(1, {{":status", "200"}});
   other.sent();
   CHECK(other.s.ended());
+}
+
+TEST_CASE("http2: a probe of gRPC for Go waits for a tick or a window of data, unless it is the first") {
+  const frame probe{frame_type::ping, 0, 0, "\x02\x04\x10\x10\x09\x0e\x07\x07"};
+  rig r;
+  const auto answers = [&] {
+    return std::ranges::count_if(r.sent(),
+                                 [&](const frame& f) { return f.flags == flag_ack && f.content == probe.content; });
+  };
+  CHECK(r.say(probe));
+  CHECK(answers() == 1);
+  CHECK(r.say(probe));
+  CHECK_FALSE(r.s.wants_to_send());
+
+  SUBCASE("a tick") {
+    CHECK(r.s.tick());
+    CHECK(answers() == 1);
+    CHECK_FALSE(r.s.tick());
+    CHECK(r.say(probe));
+    CHECK(answers() == 1);
+  }
+  SUBCASE("a window of data") {
+    CHECK(r.say(request(1)));
+    r.s.begin_answer(1, {{":status", "200"}});
+    add(r.s, 1, window_at_first - 1);
+    CHECK(answers() == 0);
+    add(r.s, 1, 1);
+    CHECK(answers() == 1);
+  }
+  SUBCASE("a keepalive does not wait") {
+    CHECK(r.say({frame_type::ping, 0, 0, std::string(8, '\0')}));
+    CHECK(r.sent().size() == 1);
+  }
+  SUBCASE("each of many probes is answered") {
+    for (int i = 0; i != 9; ++i) CHECK(r.say(probe));
+    CHECK(r.s.tick());
+    CHECK(answers() == 10);
+  }
 }
 
 TEST_CASE("http2: unknown frames and settings are ignored") {
