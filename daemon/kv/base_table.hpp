@@ -2,7 +2,7 @@
 
 #include "daemon/kv/version.hpp"
 
-#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
 #include <cstdint>
 #include <string_view>
 
@@ -18,8 +18,15 @@ class base_table {
   void forget(const version& v);
 
  private:
-  absl::btree_map<std::string_view, const version*> bases_;
-  const version* last_ = nullptr; ///< consecutive versions mostly have the same base
+  struct by_value {
+    using is_transparent = void;
+    bool operator()(const version* a, const version* b) const { return a->stored() < b->stored(); }
+    bool operator()(const version* a, std::string_view b) const { return a->stored() < b; }
+    bool operator()(std::string_view a, const version* b) const { return a < b->stored(); }
+  };
+
+  absl::btree_set<const version*, by_value> bases_; ///< only pointers, because a load may have millions
+  const version* last_ = nullptr;                   ///< consecutive versions mostly have the same base
 };
 
 } // namespace quorumd::kv

@@ -9,8 +9,8 @@ namespace quorumd::kv {
 
 superseded superseded::by(std::string_view key, const version& before, const version& next, std::uint64_t next_hash) {
   if (before.tombstone()) return {0, change_overhead};
-  const superseded replaced{before.hash(key), before.size() + version_overhead};
-  return next.tombstone() ? replaced + superseded{next_hash, key.size() + record_overhead} : replaced;
+  if (next.tombstone()) return by_deletion(key, before.size(), {.deleted = before.hash(key), .tombstone = next_hash});
+  return {before.hash(key), before.size() + version_overhead};
 }
 
 revision change_log::at(std::size_t i) const {

@@ -28,6 +28,10 @@ struct superseded {
   /// For one change of the key, from `before` to `next`. The hash of `next` matters only if it is a tombstone.
   [[nodiscard]] static superseded by(std::string_view key, const version& before, const version& next,
                                      std::uint64_t next_hash);
+  /// The same for the deletion of a version with a value of that size.
+  [[nodiscard]] static superseded by_deletion(std::string_view key, std::size_t value_bytes, deletion_hashes h) {
+    return {h.deleted + h.tombstone, value_bytes + version_overhead + key.size() + record_overhead};
+  }
   friend superseded operator+(superseded a, superseded b) { return {a.hash + b.hash, a.bytes + b.bytes}; }
   friend superseded operator-(superseded a, superseded b) { return {a.hash - b.hash, a.bytes - b.bytes}; }
   friend bool operator==(const superseded&, const superseded&) = default;

@@ -133,7 +133,8 @@ copy_limits::copy_limits(const store& s, std::uint64_t free_bytes, std::uint64_t
     , live_bytes_(s.stored_bytes() - s.history_bytes())
     , pending_bytes_(pending_bytes)
     , writer_(std::move(writer)) {
-  if (free_bytes != UINT64_MAX) capacity_ = s.stored_bytes() + free_bytes; // in memory, history yields to keys
+  // In memory, history yields to keys. Further values are assumed not to pack, however well the stored ones did.
+  if (free_bytes != UINT64_MAX) capacity_ = s.stored_bytes() + free_bytes;
   if (const auto& set = s.settings(); set && set->quota_bytes > set->history_bytes_max)
     capacity_ = std::min(capacity_.value_or(UINT64_MAX), set->quota_bytes - set->history_bytes_max);
 }

@@ -1,6 +1,7 @@
 #include "daemon/kv/key_tree.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/kv/key_ranges.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -142,6 +143,11 @@ std::uint64_t key_tree::live_in(const node& n) {
 
 void key_tree::count(node* n, std::int64_t more) {
   for (; n->parent != nullptr; n = n->parent) n->parent->at[n->slot].live += static_cast<std::uint64_t>(more);
+}
+
+std::uint64_t key_tree::live_between(std::string_view key, std::string_view range_end) const {
+  if (!below(key, range_end)) return 0;
+  return live_before(range_end == no_end ? end() : lower_bound(range_end)) - live_before(lower_bound(key));
 }
 
 void key_tree::became_live(iterator at) {

@@ -53,6 +53,8 @@ class key_tree {
   [[nodiscard]] iterator previous_live(iterator at) const;
   /// The number of live records before the position.
   [[nodiscard]] std::uint64_t live_before(iterator at) const;
+  /// The number of live records from the key up to the end, which may be no_end. O(log n).
+  [[nodiscard]] std::uint64_t live_between(std::string_view key, std::string_view range_end) const;
   [[nodiscard]] std::uint64_t size() const { return size_; }
 
   /// Adds the record, which is not live and whose key is not present yet.

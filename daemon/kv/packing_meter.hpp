@@ -39,7 +39,8 @@ inline constexpr std::int64_t saved_bytes_max = std::int64_t{1} << 44;
 }
 
 /// Each block of a snapshot repeats its bases, and a block holds about 512 KiB of values or more. So a user of a large
-/// base counts for a part of it. Then the figure of a store bounds its snapshot too, unless each block has many bases.
+/// base counts for a part of it. Then the figure of a store about bounds its snapshot too, because value_packer limits
+/// the bases in a key's history.
 [[nodiscard]] inline std::size_t repeated_bytes(const version& base) {
   return base.size() * base.size() / (2 * packed_bytes_max);
 }

@@ -50,4 +50,9 @@ void record::push(version::owner v) {
   versions_.push_back(std::move(v));
 }
 
+void record::push_tombstone(revision mod, std::uint32_t sub) {
+  QUORUMD_INVARIANT(live() && newest().mod < mod, "only a live key is deleted, in a later revision");
+  versions_.push_tombstone(mod, sub);
+}
+
 } // namespace quorumd::kv

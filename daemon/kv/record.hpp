@@ -47,6 +47,8 @@ class record {
 
   /// Makes v the newest version. Its revision must be above the newest one's, which becomes history.
   void push(version::owner v);
+  /// Likewise for a tombstone. The key must be live.
+  void push_tombstone(revision mod, std::uint32_t sub);
   /// Removes the newest version. The one before it becomes the newest again.
   void pop_newest() { versions_.pop_back(); }
   /// Removes the oldest version. There must be at least two.

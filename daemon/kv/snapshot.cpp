@@ -244,7 +244,10 @@ result<void> store_builder::add(prepared_record p) {
   store_->meter_.add(*made);
   if (r.mod_revision >= header_.compacted) note_change(*made, p.hash);
   if (how_.outline && same_key) last_->pop_newest();
-  last_->push(std::move(made));
+  if (r.tombstone() && last_->live()) // as the running store has it, in less memory
+    last_->push_tombstone(r.mod_revision, r.sub);
+  else
+    last_->push(std::move(made));
   return {};
 }
 
@@ -257,8 +260,9 @@ version::owner store_builder::version_of(prepared_record& p) {
   }
   if (savings_ || how_.outline || !is_packable(parts.value.size())) return std::move(p.made);
   p.made.reset(); // first, so that it leaves no gap in the heap
-  return store_->packer_.make(parts, p.hash,
-                              {.tree = store_->tree_, .of = *last_, .at = place_, .rights = store_->accounts_});
+  return store_->packer_.make(
+      parts, p.hash,
+      {.tree = store_->tree_, .of = *last_, .at = place_, .rights = store_->accounts_, .compacted = header_.compacted});
 }
 
 void store_builder::open_record(std::string_view key) {

@@ -245,7 +245,7 @@ sliced<result<reply>> store::end_lease(lease_id id) {
   start_change();
   while (record* r = leases_.first_key(id)) {
     if (!state_->work.spend()) co_await state_->work.pause();
-    write(*r, {}, making_);
+    write_tombstone(*r, making_, {});
   }
   complete(making_);
   leases_.end(id);
@@ -315,12 +315,14 @@ bool store::run(const put& p, put_reply& done, run_state& s) {
   return false;
 }
 
+/// No other command runs meanwhile. So it counts the keys first, which saves comparing each with the range's end.
 sliced<bool> store::run(const delete_range& d, delete_range_reply& done, run_state& s) {
-  walk w(tree_, d.key, d.range_end);
-  for (;;) {
+  walk w(tree_, d.key, no_end);
+  for (std::uint64_t left = tree_.live_between(d.key, d.range_end);; --left) {
     if (!s.work.spend()) co_await w.pause(s.work);
-    record* r = w.next(true);
-    if (r == nullptr) co_return true;
+    if (left == 0) co_return true;
+    record* const r = w.next(true);
+    QUORUMD_INVARIANT(r != nullptr, "the keys that were counted stay until they are deleted");
     w.here().prefetch_ahead();
     if (!erase(*r, w.here(), d.prev_kv, done, s)) co_return false;
   }
@@ -342,7 +344,7 @@ bool store::erase(record& r, std::optional<key_tree::iterator> at, bool prev_kv,
     if (s.answered) done.prev.push_back(before);
   }
   ++done.deleted;
-  write(r, {}, *s.making, at);
+  write_tombstone(r, *s.making, at);
   return true;
 }
 
@@ -359,14 +361,15 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
   parts.mod = c.main;
   parts.sub = c.subs++;
   const std::uint64_t hash = version_hash(r.key(), parts);
-  version::owner next = packer_.make(parts, hash, {.tree = tree_, .of = r, .at = at, .rights = accounts_});
+  version::owner next =
+      packer_.make(parts, hash, {.tree = tree_, .of = r, .at = at, .rights = accounts_, .compacted = compacted_});
   changed_.versions_hash += hash;
 
   meter_.add(*next);
   meter_.end_life(before);
   meter_.begin_life(*next);
   const bool was_live = !before.tombstone();
-  const bool lives = !next->tombstone();
+
   const lease_id from = before.lease();
   const lease_id to = parts.lease;
   changes_.push_back(parts.mod, r, superseded::by(r.key(), before, *next, hash), hash);
@@ -374,10 +377,8 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
     --changed_.keys;
     changed_.bytes -= r.key().size() + before.size();
   }
-  if (lives) {
-    ++changed_.keys;
-    changed_.bytes += r.key().size() + parts.value.size();
-  }
+  ++changed_.keys;
+  changed_.bytes += r.key().size() + parts.value.size();
   copies_.subtract(r);
   r.push(std::move(next));
   copies_.add(r);
@@ -386,13 +387,29 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
     if (from) --changed_.attached;
     leases_.move(r, from, to, c.main);
   }
-  if (was_live == lives) return;
+  if (was_live) return;
   copies_.note(r, tree_);
-  if (lives) {
-    tree_.became_live(at ? *at : tree_.lower_bound(r.key()));
-  } else {
-    tree_.became_dead(at ? *at : tree_.lower_bound(r.key()));
+  tree_.became_live(at ? *at : tree_.lower_bound(r.key()));
+}
+
+void store::write_tombstone(record& r, change& c, std::optional<key_tree::iterator> at) {
+  const version& before = r.newest();
+  const std::uint32_t sub = c.subs++;
+  const deletion_hashes hashes = before.hashes_of_deletion(r.key(), c.main, sub);
+  changed_.versions_hash += hashes.tombstone;
+  meter_.end_life(before);
+  changes_.push_back(c.main, r, superseded::by_deletion(r.key(), before.size(), hashes), hashes.tombstone);
+  --changed_.keys;
+  changed_.bytes -= r.key().size() + before.size();
+  copies_.subtract(r);
+  r.push_tombstone(c.main, sub);
+  copies_.add(r);
+  if (const lease_id from = before.lease()) {
+    --changed_.attached;
+    leases_.move(r, from, {}, c.main);
   }
+  copies_.note(r, tree_);
+  tree_.became_dead(at ? *at : tree_.lower_bound(r.key()));
 }
 
 /// Removes all versions that the compaction hides from the hash, without visiting them.

@@ -345,7 +345,9 @@ class store {
   placed record_of(std::string_view key);
   void start_change();
   /// Gives the record its next version and updates all sums. `at` is its position in the tree, if known.
-  void write(record& r, version_parts parts, change& c, std::optional<key_tree::iterator> at = {});
+  void write(record& r, version_parts parts, change& c, std::optional<key_tree::iterator> at);
+  /// Likewise for the tombstone of a live key.
+  void write_tombstone(record& r, change& c, std::optional<key_tree::iterator> at);
   void complete(const change& c);
   [[nodiscard]] std::uint64_t content_hash(std::uint64_t versions, std::uint64_t sessions, std::uint64_t leases,
                                            std::uint64_t accounts) const;

@@ -237,8 +237,7 @@ sliced<bool> store::read(const range_request& r, revision when, range_reply& don
 
 sliced<bool> store::count(const range_request& r, revision when, range_reply& done, run_state& s) const {
   if (exact(when)) {
-    const auto end = r.range_end == no_end ? tree_.end() : tree_.lower_bound(r.range_end);
-    done.count = tree_.live_before(end) - tree_.live_before(tree_.lower_bound(r.key));
+    done.count = tree_.live_between(r.key, r.range_end);
     co_return true;
   }
   walk w(tree_, r.key, r.range_end);

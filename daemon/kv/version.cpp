@@ -23,10 +23,11 @@ std::uint64_t hash_of_text(std::string_view bytes) {
   return XXH3_64bits(bytes.data(), bytes.size());
 }
 
-// Inlined, the hash of the parts needs no branch on their length.
-[[gnu::flatten]] std::uint64_t version_hash(std::string_view key, const version_parts& v) {
+namespace {
+
+std::uint64_t hash_with_key(std::uint64_t key_hash, const version_parts& v) {
   static const std::uint64_t of_nothing = hash_of_text("");
-  const std::uint64_t parts[] = {hash_of_text(key),
+  const std::uint64_t parts[] = {key_hash,
                                  v.value.empty() ? of_nothing : hash_of_text(v.value),
                                  v.create.value(),
                                  v.mod.value(),
@@ -34,6 +35,20 @@ std::uint64_t hash_of_text(std::string_view bytes) {
                                  v.number,
                                  v.lease.value()};
   return XXH3_64bits(parts, sizeof parts);
+}
+
+} // namespace
+
+// Inlined, the hash of the parts needs no branch on their length.
+[[gnu::flatten]] std::uint64_t version_hash(std::string_view key, const version_parts& v) {
+  return hash_with_key(hash_of_text(key), v);
+}
+
+[[gnu::flatten]] deletion_hashes version::hashes_of_deletion(std::string_view key, revision at,
+                                                             std::uint32_t place) const {
+  const std::uint64_t key_hash = hash_of_text(key);
+  return {.deleted = keeps_hash(size_) ? words()[own_words()] : hash_with_key(key_hash, parts(stored())),
+          .tombstone = hash_with_key(key_hash, {.mod = at, .sub = place})};
 }
 
 constinit const version version::none{version_parts(), 0, false};
@@ -51,6 +66,12 @@ version::owner version::make(const version_parts& parts, std::uint64_t hash, con
   ++counts.versions;
   counts.is_shared = 1;
   return allocate(parts, hash, value_bytes, &base);
+}
+
+version::owner version::make_linked_tombstone(revision mod, std::uint32_t sub, const version& before) {
+  auto* const made = new (::operator new(sizeof(version) + sizeof(void*))) version({.mod = mod, .sub = sub}, 0, false);
+  new (made + 1) const version*(&before);
+  return owner(made);
 }
 
 version::owner version::allocate(const version_parts& parts, std::uint64_t hash, std::size_t value_bytes,

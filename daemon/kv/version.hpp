@@ -30,6 +30,11 @@ struct version_parts {
 /// XXH3 of the bytes.
 [[nodiscard]] std::uint64_t hash_of_text(std::string_view bytes);
 
+struct deletion_hashes {
+  std::uint64_t deleted = 0;
+  std::uint64_t tombstone = 0;
+};
+
 /// One version of a key, in one allocation with its value. Its content never changes or moves, so views stay valid.
 ///
 /// The value is either *whole*, or *packed*: a delta against the value of a whole version, its *base*. A base is never
@@ -53,6 +58,8 @@ class version {
   [[nodiscard]] static owner make(const version_parts& parts, std::uint64_t hash);
   /// A packed version. `parts.value` is a well-formed delta against the base, which becomes shared.
   [[nodiscard]] static owner make(const version_parts& parts, std::uint64_t hash, const version& base);
+  /// A tombstone that points to the version before it, for version_list.
+  [[nodiscard]] static owner make_linked_tombstone(revision mod, std::uint32_t sub, const version& before);
   /// Stands for the version of a key that does not exist. All its numbers are 0.
   static const version none;
 
@@ -102,6 +109,12 @@ class version {
   /// The version_hash() with this version's key.
   [[nodiscard]] std::uint64_t hash(std::string_view key) const {
     return keeps_hash(size_) ? words()[own_words()] : version_hash(key, parts(stored()));
+  }
+  /// The hashes of this version and of the tombstone that follows it. It hashes the key only once.
+  [[nodiscard]] deletion_hashes hashes_of_deletion(std::string_view key, revision at, std::uint32_t place) const;
+  /// Only for a tombstone from make_linked_tombstone(), while that version exists.
+  [[nodiscard]] const version& linked() const {
+    return **std::launder(reinterpret_cast<const version* const*>(words()));
   }
   /// Starts to load the members and the hash into the cache.
   void prefetch() const {

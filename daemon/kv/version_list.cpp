@@ -40,7 +40,7 @@ void version_list::move_to_deque() {
 
 void version_list::push_back(version::owner v) {
   if (tagged_ == nullptr) return become(form::one, v.release());
-  if (is(form::one))
+  if (is(form::one) || is(form::deleted))
     move_to_ring(ring_least);
   else if (is(form::few) && few().size == ring_most)
     move_to_deque();
@@ -52,9 +52,15 @@ void version_list::push_back(version::owner v) {
     few()[few().size++] = v.release();
 }
 
+void version_list::push_tombstone(revision mod, std::uint32_t sub) {
+  if (!is(form::one)) return push_back(version::make({.mod = mod, .sub = sub}, 0));
+  become(form::deleted, version::make_linked_tombstone(mod, sub, one()).release());
+}
+
 void version_list::pop_front() {
   QUORUMD_INVARIANT(size() > 1, "the newest version is not dropped from history");
   version::destroyer()(&(*this)[0]);
+  if (is(form::deleted)) return become(form::one, &tombstone());
   if (is(form::many)) {
     many().pop_front();
   } else {
@@ -67,8 +73,9 @@ void version_list::pop_front() {
 
 void version_list::pop_back() {
   QUORUMD_INVARIANT(size() > 0, "a version that is taken back exists");
-  version::destroyer()(&newest());
+  const version::owner last(&newest());
   if (is(form::one)) return become(form::one, nullptr);
+  if (is(form::deleted)) return become(form::one, &last->linked());
   if (is(form::many))
     many().pop_back();
   else

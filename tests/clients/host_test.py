@@ -167,6 +167,19 @@ class Names(HostTest):
         self.assertIn(c.client(1), c.admin("member", "list").stdout)
 
 
+class SmallVolume(HostTest):
+    def test_puts_continue_while_all_keys_get_new_documents(self):
+        """Neighbours share each document in memory, and the blocks of a snapshot cannot."""
+        disk = self.folder()
+        enter, _ = self.mounted('mount -n -t tmpfs -o size=150m none "$0"', disk)
+        c = self.cluster(1, (f"node.data_dir={disk}/data", f"listen.admin={disk}/data/admin.sock",
+                             "storage.quota_bytes=4GiB", "history.bytes_max=2GiB"), {0: enter})
+        for _ in range(200):
+            document = noise(10_000)
+            c.cli(0, "import", "-", stdin="".join(f"{key:03}\t{key:03}{document}\n" for key in range(200)))
+        self.assertNotIn("No space left", c.log(0))
+
+
 class FullXfs(HostTest):
     def test_a_member_starts_again_and_again(self):
         disk = self.folder()

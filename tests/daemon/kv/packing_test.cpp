@@ -73,6 +73,17 @@ std::int64_t saved(const store& s) {
   return s.savings().all_bytes();
 }
 
+/// The values, deltas and bases in a packed snapshot, before its compression.
+std::size_t snapshot_bytes_of(store& s) {
+  std::size_t bytes = 0;
+  for (snapshot_cursor c(s, snapshot_scope::packed); !c.done();) {
+    std::set<const void*> bases;
+    for (const record_view& r : c.next(std::size_t{256} * 1024))
+      bytes += r.value.size() + (bases.insert(r.base.data()).second ? r.base.size() : 0);
+  }
+  return bytes;
+}
+
 /// Writes, deletes and compacts at random, with a few families of values, and remembers every revision.
 class packing_walk {
  public:
@@ -285,13 +296,7 @@ TEST_CASE("at any size, the figure of a store bounds its snapshot, and exceeds i
     store s(options{});
     for (std::size_t n = 0; n != std::min<std::size_t>(2000, 20'000'000 / bytes); ++n)
       write(s, std::to_string(n), source.edited(model));
-    std::size_t file_bytes = 0;
-    for (snapshot_cursor c(s, snapshot_scope::packed); !c.done();) {
-      std::set<const void*> bases;
-      for (const record_view& r : c.next(std::size_t{256} * 1024))
-        file_bytes += r.value.size() + (bases.insert(r.base.data()).second ? r.base.size() : 0);
-    }
-    CHECK(file_bytes <= memory_bytes_of(s));
+    CHECK(snapshot_bytes_of(s) <= memory_bytes_of(s));
 
     store orphans(options{});
     for (std::size_t n = 0; n != 20; ++n) {
@@ -301,6 +306,26 @@ TEST_CASE("at any size, the figure of a store bounds its snapshot, and exceeds i
     }
     compact_all(orphans);
     CHECK(memory_bytes_of(orphans) <= orphans.stored_bytes() / 4 * 5);
+  }
+}
+
+TEST_CASE("however often all keys get a new document, a snapshot takes at most twice the figure of its store") {
+  value_source source(1);
+  for (int round = 0; round != 24; ++round) {
+    const std::size_t bytes = 400 + source.below(std::size_t{500} << source.below(10));
+    const std::size_t versions = 1 + source.below(source.below(2) == 0 ? 6 : 100);
+    const std::size_t edits_between = source.below(2) * source.below(10);
+    const std::size_t keys = std::clamp<std::size_t>(10'000'000 / bytes / versions, 4, 100);
+    CAPTURE(bytes);
+    CAPTURE(versions);
+    CAPTURE(edits_between);
+    store s(options{});
+    std::string document;
+    for (std::size_t version = 0; version != versions; ++version) {
+      if (version % (1 + edits_between) == 0) document = source.noise(bytes);
+      for (std::size_t key = 0; key != keys; ++key) write(s, std::to_string(100 + key), source.edited(document));
+    }
+    CHECK(snapshot_bytes_of(s) <= 2 * memory_bytes_of(s));
   }
 }
 

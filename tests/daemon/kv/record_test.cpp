@@ -6,6 +6,7 @@
 
 #include <deque>
 #include <string>
+#include <utility>
 
 using namespace quorumd;
 using namespace quorumd::kv;
@@ -50,6 +51,32 @@ TEST_CASE("a record keeps any number of versions in order") {
   }
 }
 
+TEST_CASE("a short history keeps its order through deletions, undoing and compaction") {
+  sim::prng random(1);
+  const record::owner r = record::make("key");
+  std::deque<std::pair<std::uint64_t, bool>> expected; // the revision, and whether it is a tombstone
+  for (std::uint64_t next = 1; next <= 20'000; ++next) {
+    const std::uint64_t what = random.below(5);
+    if (what == 0 || expected.empty()) {
+      r->push(numbered(next));
+      expected.emplace_back(next, false);
+    } else if (what == 1 && r->live()) {
+      r->push_tombstone(revision(next), 7);
+      expected.emplace_back(next, true);
+    } else if (what == 2) {
+      r->pop_newest();
+      expected.pop_back();
+    } else if (expected.size() > 1) {
+      r->pop_oldest();
+      expected.pop_front();
+    }
+    REQUIRE(r->size() == expected.size());
+    for (std::size_t i = 0; i < expected.size(); ++i)
+      REQUIRE(std::pair((*r)[i].mod.value(), (*r)[i].tombstone()) == expected[i]);
+    REQUIRE(r->live() == (!expected.empty() && !expected.back().second));
+  }
+}
+
 // The create revision, the number, the hash and the lease are stored only if needed, before the value.
 TEST_CASE("a version returns its parts and its hash, whatever the size of its value") {
   for (std::size_t bytes = 0; bytes < 300; ++bytes)
@@ -63,6 +90,9 @@ TEST_CASE("a version returns its parts and its hash, whatever the size of its va
         REQUIRE(v->stored() == value);
         REQUIRE(v->lease() == lease);
         REQUIRE(v->hash("key") == version_hash("key", parts));
+        const deletion_hashes both = v->hashes_of_deletion("key", revision(10), 3);
+        REQUIRE(both.deleted == v->hash("key"));
+        REQUIRE(both.tombstone == version_hash("key", {.mod = revision(10), .sub = 3}));
         REQUIRE(version_hash("key", v->parts(v->stored())) == version_hash("key", parts));
       }
 }
