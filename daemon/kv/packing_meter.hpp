@@ -39,8 +39,7 @@ inline constexpr std::int64_t saved_bytes_max = std::int64_t{1} << 44;
 }
 
 /// Each block of a snapshot repeats its bases, and a block holds about 512 KiB of values or more. So a user of a large
-/// base counts for a part of it. Then the figure of a store about bounds its snapshot too, because value_packer limits
-/// the bases in a key's history.
+/// base counts for a part of it. Then a snapshot is rarely larger than the figure of its store; see snapshot_size.
 [[nodiscard]] inline std::size_t repeated_bytes(const version& base) {
   return base.size() * base.size() / (2 * packed_bytes_max);
 }

@@ -260,9 +260,8 @@ version::owner store_builder::version_of(prepared_record& p) {
   }
   if (savings_ || how_.outline || !is_packable(parts.value.size())) return std::move(p.made);
   p.made.reset(); // first, so that it leaves no gap in the heap
-  return store_->packer_.make(
-      parts, p.hash,
-      {.tree = store_->tree_, .of = *last_, .at = place_, .rights = store_->accounts_, .compacted = header_.compacted});
+  return store_->packer_.make(parts, p.hash,
+                              {.tree = store_->tree_, .of = *last_, .at = place_, .rights = store_->accounts_});
 }
 
 void store_builder::open_record(std::string_view key) {

@@ -361,8 +361,7 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
   parts.mod = c.main;
   parts.sub = c.subs++;
   const std::uint64_t hash = version_hash(r.key(), parts);
-  version::owner next =
-      packer_.make(parts, hash, {.tree = tree_, .of = r, .at = at, .rights = accounts_, .compacted = compacted_});
+  version::owner next = packer_.make(parts, hash, {.tree = tree_, .of = r, .at = at, .rights = accounts_});
   changed_.versions_hash += hash;
 
   meter_.add(*next);

@@ -27,24 +27,6 @@ bool begins_new_base(std::size_t delta_bytes, std::size_t delta_bytes_max, std::
   return hash >> 32U < chance;
 }
 
-/// Whether the key's recent versions have so many shared bases that it should take no further one from a neighbour.
-/// Each block of a snapshot repeats the bases that it needs, and holds the versions of only a few keys. So the file
-/// could otherwise be many times larger than the store's memory.
-bool has_enough_bases(const record& r, revision compacted) {
-  constexpr std::size_t bases_max = 3;
-  constexpr std::size_t recent_versions = 64; // about one block, for values of 10 KB
-  std::size_t bases = 0;
-  const version* last_base = nullptr;
-  const std::size_t first = std::max(r.first_readable(compacted), r.size() - std::min(r.size(), recent_versions));
-  for (std::size_t i = first; i != r.size(); ++i) {
-    if (r[i].tombstone()) continue;
-    // Which user of a base is its owner may differ after a restart, so that must not count.
-    if (r[i].has_shared_base() && &r[i].base() != last_base && ++bases == bases_max) return true;
-    last_base = &r[i].base();
-  }
-  return false;
-}
-
 } // namespace
 
 /// Finds the smallest delta of one value.
@@ -118,8 +100,7 @@ version::owner value_packer::try_packing(const version_parts& parts, std::uint64
   const version& before = where.of.newest();
   search s(parts.value, explores);
   s.offer(before);
-  const bool may_find_base = explores || before.tombstone() || before.has_shared_base();
-  if (!s.is_good() && may_find_base && !has_enough_bases(where.of, where.compacted)) s.offer_neighbours(where);
+  if (!s.is_good() && (explores || before.tombstone() || before.has_shared_base())) s.offer_neighbours(where);
 
   if (s.base() != nullptr && !s.base()->has_shared_base())
     failures_ = 0;

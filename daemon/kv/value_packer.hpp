@@ -26,7 +26,6 @@ class value_packer {
     const record& of;
     std::optional<key_tree::iterator> at; ///< if known
     const accounts& rights;
-    revision compacted; ///< members free the history below it at different times, so it must not count
   };
 
   /// The record's next version.

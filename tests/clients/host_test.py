@@ -168,15 +168,31 @@ class Names(HostTest):
 
 
 class SmallVolume(HostTest):
-    def test_puts_continue_while_all_keys_get_new_documents(self):
-        """Neighbours share each document in memory, and the blocks of a snapshot cannot."""
+    """Keys share each document in memory, and the blocks of a snapshot cannot."""
+
+    def member(self):
         disk = self.folder()
         enter, _ = self.mounted('mount -n -t tmpfs -o size=150m none "$0"', disk)
-        c = self.cluster(1, (f"node.data_dir={disk}/data", f"listen.admin={disk}/data/admin.sock",
-                             "storage.quota_bytes=4GiB", "history.bytes_max=2GiB"), {0: enter})
-        for _ in range(200):
-            document = noise(10_000)
-            c.cli(0, "import", "-", stdin="".join(f"{key:03}\t{key:03}{document}\n" for key in range(200)))
+        return self.cluster(1, (f"node.data_dir={disk}/data", f"listen.admin={disk}/data/admin.sock",
+                                "storage.quota_bytes=4GiB", "history.bytes_max=2GiB"), {0: enter})
+
+    def write(self, c, keys):
+        document = noise(10_000)
+        c.cli(0, "import", "-", stdin="".join(f"{key}\t{key}{document}\n" for key in keys))
+
+    def test_all_keys_get_new_documents(self):
+        c = self.member()
+        for _ in range(150):
+            self.write(c, range(1000, 1200))
+        self.assertNotIn("No space left", c.log(0))
+
+    def test_batches_with_random_names_are_deleted_in_their_grace_period(self):
+        c = self.member()
+        for batch in range(150):
+            self.write(c, (f"job/{noise(16)}" for _ in range(200)))
+            c.cli(0, "del", "job/", "--prefix")
+            if batch % 40 == 39:
+                c.restart(0)
         self.assertNotIn("No space left", c.log(0))
 
 

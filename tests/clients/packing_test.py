@@ -199,6 +199,36 @@ class SimilarValues(unittest.TestCase):
         self.assertEqual([c.save(i) for i in range(2)], [2, 2])
         self.assertLess(c.row(0)["store_bytes"], 43 * MIB)
 
+    def test_a_member_that_has_not_met_all_others_follows_a_leader_that_has(self):
+        c = self.cluster(3, *LIMIT)
+        eventually(lambda: len(glob.glob(c.file("n?/packed"))) == 3)
+        c.kill(2)
+        c.kill(0)
+        os.remove(c.file("n1/packed"))  # as if it were upgraded only now
+        c.start(0)
+        eventually(lambda: c.healthy(0) and c.healthy(1))
+        if c.leader() != 1:
+            c.admin(0, "leader", "transfer", "n2")
+        c.write(range(9000), at=1)
+        eventually(lambda: os.path.exists(c.file("n1/packed")))
+        c.admin(0, "leader", "transfer", "n1")
+        c.write(range(9000, 9100))
+
+    def test_a_marker_from_before_a_rollback_does_not_keep_the_format(self):
+        c = self.cluster(3, *LIMIT)
+        c.plain = {0, 1}
+        for i in range(2):
+            c.restart(i)
+        eventually(lambda: not glob.glob(c.file("n?/packed")))
+        for version in range(6):  # until the history is too long to fit twice
+            c.write(range(1000), version)
+        c.write(range(1000, 4300))
+        c.kill(2)
+        pathlib.Path(c.file("n3/packed")).touch()
+        c.start(2)
+        eventually(lambda: not os.path.exists(c.file("n3/packed")))
+        self.assertEqual(c.save(2), 2)
+
     def test_only_monitors_see_what_packing_saves(self):
         c = self.enterContext(contextlib.closing(GuardedCluster("packing", 1)))
         c.admin("import", "-", stdin=lines(range(300)).replace("pods/", "app/"))

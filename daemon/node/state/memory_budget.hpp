@@ -37,7 +37,7 @@ class memory_budget {
   [[nodiscard]] bool fits_plain() const;
   /// Whether their full size exceeds the capacity by more than the writes in flight can explain.
   [[nodiscard]] bool far_exceeds_plain() const { return capacity_beyond(plain_ - plain_ / 8) == 0; }
-  /// Names the member that needs plain snapshots, for objection(); empty: none does.
+  /// Names the member that needs plain snapshots or may need them, for objection(); empty: none does.
   void set_plain_for(const std::string& member);
   /// Measures the heap, beside the capacity that the stores may still take. Call it in each turn of a group.
   void measure(coro::time_point now) {
@@ -48,9 +48,16 @@ class memory_budget {
   /// History also yields so that the stores stay below this size, whose snapshots fit on this member's volume.
   void set_volume_capacity(std::uint64_t bytes) { volume_capacity_ = bytes; }
   [[nodiscard]] std::uint64_t volume_capacity() const { return volume_capacity_; }
-  /// A group begins or ceases to have a snapshot that is too large for the volume because it repeats long keys for many
-  /// versions. All history then yields.
+  /// The bases that one group's next snapshot will repeat have changed their size; see snapshot_size.
+  void repeated_bases_resized(std::uint64_t from_bytes, std::uint64_t to_bytes) {
+    repeated_bases_ += to_bytes - from_bytes;
+  }
+  /// The memory of stores like the present ones whose snapshots take at most so many bytes.
+  [[nodiscard]] std::uint64_t memory_for_snapshots(std::uint64_t file_bytes) const;
+  /// A group begins or ceases to have a snapshot that is too large for the volume because it repeats long keys or
+  /// bases. All history then yields, also in its grace period.
   void count_oversized(bool begins) { oversized_groups_ += begins ? 1 : -1; }
+  [[nodiscard]] bool is_oversized() const { return oversized_groups_ != 0; }
   /// Sets the capacity by the limit of that member; 0: no member has one.
   void fit_to(const std::string& member, std::uint64_t limit_bytes);
 
@@ -111,6 +118,7 @@ class memory_budget {
   std::atomic<bool> is_packed_ = false;
   std::atomic<std::uint64_t> least_limit_ = 0;
   std::atomic<std::uint64_t> volume_capacity_ = UINT64_MAX;
+  std::atomic<std::uint64_t> repeated_bases_ = 0;
   std::atomic<std::uint64_t> live_ = 0;
   std::atomic<std::uint64_t> history_ = 0;
   std::atomic<std::uint64_t> plain_ = 0;

@@ -309,26 +309,6 @@ TEST_CASE("at any size, the figure of a store bounds its snapshot, and exceeds i
   }
 }
 
-TEST_CASE("however often all keys get a new document, a snapshot takes at most twice the figure of its store") {
-  value_source source(1);
-  for (int round = 0; round != 24; ++round) {
-    const std::size_t bytes = 400 + source.below(std::size_t{500} << source.below(10));
-    const std::size_t versions = 1 + source.below(source.below(2) == 0 ? 6 : 100);
-    const std::size_t edits_between = source.below(2) * source.below(10);
-    const std::size_t keys = std::clamp<std::size_t>(10'000'000 / bytes / versions, 4, 100);
-    CAPTURE(bytes);
-    CAPTURE(versions);
-    CAPTURE(edits_between);
-    store s(options{});
-    std::string document;
-    for (std::size_t version = 0; version != versions; ++version) {
-      if (version % (1 + edits_between) == 0) document = source.noise(bytes);
-      for (std::size_t key = 0; key != keys; ++key) write(s, std::to_string(100 + key), source.edited(document));
-    }
-    CHECK(snapshot_bytes_of(s) <= 2 * memory_bytes_of(s));
-  }
-}
-
 TEST_CASE("a transaction that is undone returns what its packed values took") {
   const std::string large = value_source(8).noise(200'000);
   machine m;

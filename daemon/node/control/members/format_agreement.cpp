@@ -33,20 +33,25 @@ void format_agreement::maintain(const roster& members, std::size_t groups) {
   const wire::local_identity& self = context_.options.self;
   std::optional<std::string> objects;
   if ((self.features & feature) == 0) objects = self.name;
-  bool has_met_all = true;
+  std::size_t supporters = objects ? 0 : 1;
+  std::string unmet; // a member whose features are not known; empty: none
   for (const auto& [id, record] : members.records) {
     if (id == self.id) continue;
     const std::optional<bool> supports = last_knew(context_.peers, id, feature);
     if (supports == false && !objects) objects = context_.peers.at(id).name;
-    has_met_all = has_met_all && supports.has_value();
+    if (!supports) unmet = record.name;
+    if (supports == true) ++supporters;
   }
+  const bool all_agree = !objects && unmet.empty();
   was_packed_ = was_packed_ || budget_.is_packed();
+  is_confirmed_ = is_confirmed_ || 2 * supporters > members.records.size() || context_.state.began_packed();
   const bool can_judge = objects && has_replayed(groups);
-  // This member may have given way while it lagged, and the leader has not.
-  const bool must_return = was_packed_ && budget_.far_exceeds_plain();
-  if ((!objects && has_met_all) || must_return)
+  // Only a leader that counts packed values lets the stores grow so far. This member may have given way while it
+  // lagged, or it lacks a member that the leader has met.
+  const bool must_follow = budget_.far_exceeds_plain() && (was_packed_ || !objects);
+  if (all_agree || must_follow)
     budget_.set_packed(true);
-  else if (can_judge && budget_.fits_plain())
+  else if (can_judge && (budget_.fits_plain() || !is_confirmed_))
     budget_.set_packed(false);
 
   const bool is_packed = budget_.is_packed();
@@ -55,7 +60,7 @@ void format_agreement::maintain(const roster& members, std::size_t groups) {
     save_at_ = coro::time_point::max();
     context_.tasks.spawn(save(is_packed));
   }
-  budget_.set_plain_for(is_packed ? "" : objects.value_or(""));
+  budget_.set_plain_for(is_packed ? "" : objects.value_or(unmet));
   const std::string overruled = is_packed && can_judge ? *objects : "";
   if (std::exchange(overruled_, overruled) == overruled) return;
   context_.machine.conditions().post("format", overruled.empty() ? std::vector<health::condition>()

@@ -31,7 +31,10 @@ class format_agreement {
 
   const raft_context& context_;
   memory_budget& budget_;
-  bool was_packed_ = false;   ///< at any time since the start
+  bool was_packed_ = false; ///< at any time since the start
+  /// A packed snapshot or a majority speaks for the format too. The marker alone may be stale, because an earlier
+  /// version may have used the directory since.
+  bool is_confirmed_ = false;
   std::optional<bool> saved_; ///< the marker on the disk; empty: not known
   coro::time_point save_at_;  ///< the earliest next attempt
   std::string overruled_;     ///< the member that needs plain snapshots and does not get them; empty: none

@@ -63,7 +63,7 @@ bool history_limits::blocks_puts() const {
 std::uint64_t history_limits::history_within(std::uint64_t sixteenths) const {
   const kv::quota_use use = quota_use_of(state_.store());
   const bool ignores_heap = is_history_slight(*memory_); // so that a burst of clients costs nobody an undo
-  if (use.without_history().is_full() || (memory_->is_full() && !ignores_heap)) return 0;
+  if (use.without_history().is_full() || (memory_->is_full() && !ignores_heap) || memory_->is_oversized()) return 0;
   const auto within = [&](std::uint64_t limit_bytes, std::uint64_t used_bytes, std::uint64_t history_bytes) {
     const std::uint64_t share = limit_bytes / 16 * sixteenths;
     return share - std::min(share, used_bytes - std::min(used_bytes, history_bytes));
@@ -72,7 +72,7 @@ std::uint64_t history_limits::history_within(std::uint64_t sixteenths) const {
   const std::uint64_t room_bytes =
       std::min(ignores_heap ? memory_->free_bytes() : memory_->room_bytes(), UINT64_MAX - all_bytes);
   const std::uint64_t in_memory =
-      within(std::min(all_bytes + room_bytes, grace_.stores_bytes_max), all_bytes,
+      within(std::min(all_bytes + room_bytes, memory_->memory_for_snapshots(grace_.stores_bytes_max)), all_bytes,
              kv::less_saved(use.history_bytes, memory_->counted(state_.store().savings()).history_bytes));
   return std::min({use.history_bytes_max(),
                    within(use.quota_bytes == 0 ? UINT64_MAX : use.quota_bytes, use.stored_bytes, use.history_bytes),
