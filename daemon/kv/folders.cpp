@@ -21,8 +21,7 @@ std::uint64_t replaced_bytes(const record& r, std::size_t i) {
 std::int64_t saved_bytes_of(const version& v) {
   if (!v.has_shared_base()) return 0;
   const std::size_t users = v.uses().versions;
-  const std::size_t memory_bytes =
-      delta_memory_bytes(v) + (v.base().size() + (users - 1) * repeated_bytes(v.base())) / users;
+  const std::size_t memory_bytes = delta_memory_bytes(v) + v.base().size() / users;
   return static_cast<std::int64_t>(v.size()) - static_cast<std::int64_t>(memory_bytes);
 }
 

@@ -38,12 +38,6 @@ inline constexpr std::int64_t saved_bytes_max = std::int64_t{1} << 44;
   return v.delta().empty() ? 0 : v.delta().size() + link_bytes;
 }
 
-/// Each block of a snapshot repeats its bases, and a block holds about 512 KiB of values or more. So a user of a large
-/// base counts for a part of it. Then a snapshot is rarely larger than the figure of its store; see snapshot_size.
-[[nodiscard]] inline std::size_t repeated_bytes(const version& base) {
-  return base.size() * base.size() / (2 * packed_bytes_max);
-}
-
 /// Sums the sizes of the values in a set of versions, and what packing saves in them and in the live ones. A base
 /// counts once, while the set has any of its users. All users of a base must be in the same set.
 class packing_meter {
@@ -77,8 +71,7 @@ class packing_meter {
 
  private:
   [[nodiscard]] static std::int64_t saved_by(const version& v, bool is_only_user) {
-    const std::size_t memory_bytes =
-        delta_memory_bytes(v) + (is_only_user ? v.base().size() : repeated_bytes(v.base()));
+    const std::size_t memory_bytes = delta_memory_bytes(v) + (is_only_user ? v.base().size() : 0);
     return static_cast<std::int64_t>(v.size()) - static_cast<std::int64_t>(memory_bytes);
   }
 

@@ -125,7 +125,7 @@ node::node_options node_options_of(const config::settings& s) {
       .stores_bytes_max = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE) / 2)};
   // Each snapshot has the spared history too, and a volume must hold two of them and the log.
   if (const std::uint64_t volume_bytes = config::volume_bytes_of(s.node.data_dir); volume_bytes != 0)
-    o.group.grace.stores_bytes_max = std::min(o.group.grace.stores_bytes_max, volume_bytes / 4);
+    o.group.grace.volume_bytes_max = volume_bytes / 4;
   o.group.pins.history_bytes_max = s.history.pinned_bytes_max;
   o.group.waiting_max = s.limits.inflight_requests_max;
   // A slow follower may leave twice as much unacknowledged as is on its way to a majority.

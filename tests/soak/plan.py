@@ -94,5 +94,6 @@ def draw_plan(seed: int, workloads: dict[str, float], bystanders: dict[str, floa
     if draws.maybe(0.5) or "overfill" in chosen:
         return dataclasses.replace(plan, similar_values=True)
     default = dataclasses.replace(plan.keyspaces[0], quota=(PACKED_TIMES + 1) * plan.keyspaces[0].quota)
+    full_bytes = sum(k.keys_bytes for k in plan.keyspaces) + PACKED_TIMES * default.keys_bytes + limits.history_bytes(memory)
     return dataclasses.replace(plan, similar_values=True, exceeds_memory=True, keyspaces=(default, *plan.keyspaces[1:]),
-                               workloads=("rewrite", *chosen))
+                               volume=max(volume, (STORES_PER_VOLUME * full_bytes // MIB + 1) * MIB), workloads=("rewrite", *chosen))

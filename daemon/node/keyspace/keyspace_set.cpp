@@ -1,6 +1,7 @@
 #include "daemon/node/keyspace/keyspace_set.hpp"
 #include "daemon/health/member_conditions.hpp"
 #include "daemon/node/keyspace/upkeep/feature_reports.hpp"
+#include <algorithm>
 
 namespace quorumd::node {
 
@@ -129,11 +130,12 @@ void keyspace_set::reads_confirmed(std::uint64_t number, std::optional<log_index
 void keyspace_set::maintain_memory() {
   queues_.count_memory();
   const bool is_short = queues_.memory().heap().is_short();
-  const std::uint64_t most = context_.log.serving_term() ? queues_.memory().history_bytes_max() : UINT64_MAX;
-  if (most >= queues_.memory_bytes() && !is_short) return;
+  const bool may_exceed = context_.log.serving_term() && queues_.memory().history_bytes_max() <
+                                                             std::max(queues_.stored_bytes(), queues_.memory_bytes());
+  if (!may_exceed && !is_short) return;
   each([&](keyspace& k) { // an idle keyspace frees nothing by itself
     const kv::store& s = k.store();
-    if (s.history_bytes() > queues_.memory().plain_history_bytes(s, most) ||
+    if ((may_exceed && s.history_bytes() > queues_.memory().history_bytes_max(s)) ||
         (is_short && (s.is_pinned() || s.retained() != s.compacted())))
       turns_.wake(k);
   });

@@ -48,7 +48,6 @@ class applier {
     membership members;
     std::vector<tenant_store> tenants{}; ///< ascending. They only travel with the state: no applier holds any
     bool is_packed = false;              ///< it comes from a packed snapshot
-    std::uint64_t file_bytes = 0;        ///< the size of that snapshot, packed or not
   };
 
   applier(state s, bool witness, pending_table& pending, sink_set& sinks, observer& o, kv::watch_hub_options w = {})
@@ -102,8 +101,6 @@ class applier {
   [[nodiscard]] bool compacts_for_memory() const { return rules_ == nullptr; }
   /// Whether the snapshot that was loaded last is packed.
   [[nodiscard]] bool began_packed() const { return state_.is_packed; }
-  /// Its size; 0: none was loaded.
-  [[nodiscard]] std::uint64_t loaded_bytes() const { return state_.file_bytes; }
   /// Gives the state away. Nothing but the destructor may follow.
   [[nodiscard]] state release() { return std::move(state_); }
 

@@ -29,10 +29,7 @@ void memory_budget::set_plain_for(const std::string& member) {
 
 /// A keyspace keeps only as much history as is still free.
 bool memory_budget::fits_plain() const {
-  if (is_packed_ && plain_ <= stored_bytes() + kv::history_bytes_least)
-    return true; // the format changes next to nothing
-  const std::uint64_t needed = plain_ + plain_history_;
-  return capacity_beyond(needed) != 0 && needed < volume_capacity_;
+  return capacity_beyond(plain_ + plain_history_) != 0;
 }
 
 kv::packing_savings memory_budget::counted(const kv::packing_savings& s) const {
@@ -89,24 +86,23 @@ bool memory_budget::must_wait(std::uint64_t growth_bytes) const {
   return (growth_bytes * wire::groups_max >= room_bytes() || has_short_peer_) && !is_full();
 }
 
-std::uint64_t memory_budget::memory_for_snapshots(std::uint64_t file_bytes) const {
-  const std::uint64_t repeated = repeated_bases_;
-  if (repeated == 0 || file_bytes == UINT64_MAX) return file_bytes;
-  const auto memory = static_cast<double>(stored_bytes());
-  return static_cast<std::uint64_t>(static_cast<double>(file_bytes) * memory /
-                                    (memory + static_cast<double>(repeated)));
+std::uint64_t memory_budget::history_bytes_max() const {
+  return history_bytes_within(std::min(room_bytes(), heap_.history_room_bytes()));
+}
+
+std::uint64_t memory_budget::history_bytes_max(const kv::store& s) const {
+  return history_bytes_within(plain_history_bytes(s, std::min(room_bytes(), heap_.history_room_bytes())));
 }
 
 /// Each keyspace may keep a little history in any case. Together they keep at most half of what the keys leave, unless
 /// the keys leave nothing.
-std::uint64_t memory_budget::history_bytes_max() const {
-  if (is_oversized()) return 0; // even the least history can repeat a key 10,000 times
+std::uint64_t memory_budget::history_bytes_within(std::uint64_t room) const {
+  if (oversized_groups_ != 0) return 0; // even the least history can repeat a key 10,000 times
   const std::uint64_t left = free_bytes_without_history();
   const std::uint64_t share = left == 0 ? UINT64_MAX : left / 2 / std::max<std::uint64_t>(stores_, 1);
-  const std::uint64_t volume = memory_for_snapshots(volume_capacity_);
-  const std::uint64_t on_volume = volume == UINT64_MAX ? volume : volume - std::min(volume, stored_bytes());
-  return std::max(std::min({room_bytes(), heap_.history_room_bytes(), on_volume}),
-                  std::min(share, kv::history_bytes_least));
+  const std::uint64_t volume = volume_capacity_;
+  const std::uint64_t on_volume = volume == UINT64_MAX ? volume : volume - std::min(volume, plain_bytes());
+  return std::max(std::min(room, on_volume), std::min(share, kv::history_bytes_least));
 }
 
 /// Spared versions may take the free capacity, and a third of the memory beyond the capacity.

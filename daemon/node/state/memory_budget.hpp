@@ -45,19 +45,12 @@ class memory_budget {
     heap_.measure(now);
   }
 
-  /// History also yields so that the stores stay below this size, whose snapshots fit on this member's volume.
+  /// History also yields so that the stores stay below this full size, whose snapshots fit on this member's volume.
   void set_volume_capacity(std::uint64_t bytes) { volume_capacity_ = bytes; }
   [[nodiscard]] std::uint64_t volume_capacity() const { return volume_capacity_; }
-  /// The bases that one group's next snapshot will repeat have changed their size; see snapshot_size.
-  void repeated_bases_resized(std::uint64_t from_bytes, std::uint64_t to_bytes) {
-    repeated_bases_ += to_bytes - from_bytes;
-  }
-  /// The memory of stores like the present ones whose snapshots take at most so many bytes.
-  [[nodiscard]] std::uint64_t memory_for_snapshots(std::uint64_t file_bytes) const;
-  /// A group begins or ceases to have a snapshot that is too large for the volume because it repeats long keys or
-  /// bases. All history then yields, also in its grace period.
+  /// A group begins or ceases to have a snapshot that is too large for the volume because it repeats long keys for many
+  /// versions. All history then yields.
   void count_oversized(bool begins) { oversized_groups_ += begins ? 1 : -1; }
-  [[nodiscard]] bool is_oversized() const { return oversized_groups_ != 0; }
   /// Sets the capacity by the limit of that member; 0: no member has one.
   void fit_to(const std::string& member, std::uint64_t limit_bytes);
 
@@ -76,6 +69,7 @@ class memory_budget {
   /// Likewise for the number of its stores.
   void recounted(std::uint64_t from, std::uint64_t to) { stores_ += to - from; }
   [[nodiscard]] std::uint64_t stored_bytes() const { return live_ + history_; }
+  [[nodiscard]] std::uint64_t plain_bytes() const { return plain_; }
 
   /// The distance of one group's stores from their peak has changed; see replay_peak.
   void shrinkage_changed(std::uint64_t from_bytes, std::uint64_t to_bytes) { shrunk_ += to_bytes - from_bytes; }
@@ -96,7 +90,10 @@ class memory_budget {
   /// Whether a put must wait: for a compaction, or for the effect of a group's writes in flight, which may add so much.
   [[nodiscard]] bool must_wait(std::uint64_t growth_bytes) const;
   /// A keyspace may keep as much history as is still free. So histories share what the keys leave, and yield to keys.
+  /// This figure is for values that do not pack.
   [[nodiscard]] std::uint64_t history_bytes_max() const;
+  /// The same for that store, in bytes as its quota counts them.
+  [[nodiscard]] std::uint64_t history_bytes_max(const kv::store& s) const;
   /// Why puts are refused; empty if they are not.
   [[nodiscard]] std::string objection() const;
 
@@ -112,13 +109,14 @@ class memory_budget {
  private:
   [[nodiscard]] std::uint64_t capacity_beyond(std::uint64_t bytes) const;
   [[nodiscard]] std::uint64_t spared_bytes_max() const;
+  /// The limit of a history for which the memory has that much room.
+  [[nodiscard]] std::uint64_t history_bytes_within(std::uint64_t room) const;
 
   const std::string own_name_;
   heap_pressure heap_;
   std::atomic<bool> is_packed_ = false;
   std::atomic<std::uint64_t> least_limit_ = 0;
   std::atomic<std::uint64_t> volume_capacity_ = UINT64_MAX;
-  std::atomic<std::uint64_t> repeated_bases_ = 0;
   std::atomic<std::uint64_t> live_ = 0;
   std::atomic<std::uint64_t> history_ = 0;
   std::atomic<std::uint64_t> plain_ = 0;

@@ -288,7 +288,8 @@ TEST_CASE("a sort by value decodes only a few values in each slice, also at its 
   CHECK(r.take_range().value().kvs.size() == 300);
 }
 
-TEST_CASE("at any size, the figure of a store bounds its snapshot, and exceeds its values by a quarter at most") {
+TEST_CASE(
+    "at any size, the full size of a store bounds its snapshot, and its memory exceeds that by a quarter at most") {
   for (const std::size_t bytes : {500U, 10'000U, 100'000U, 250'000U, 1'000'000U}) {
     CAPTURE(bytes);
     value_source source(bytes);
@@ -296,7 +297,7 @@ TEST_CASE("at any size, the figure of a store bounds its snapshot, and exceeds i
     store s(options{});
     for (std::size_t n = 0; n != std::min<std::size_t>(2000, 20'000'000 / bytes); ++n)
       write(s, std::to_string(n), source.edited(model));
-    CHECK(snapshot_bytes_of(s) <= memory_bytes_of(s));
+    CHECK(snapshot_bytes_of(s) <= s.stored_bytes());
 
     store orphans(options{});
     for (std::size_t n = 0; n != 20; ++n) {

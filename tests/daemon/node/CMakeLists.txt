@@ -11,7 +11,6 @@ quorumd_test(node
           state/recovery/offline_test.cpp state/snapshots/snapshot_transfer_test.cpp
           common/requests/admission_test.cpp common/requests/fair_queue_test.cpp common/requests/pending_table_test.cpp
           state/snapshots/snapshot_chunks_test.cpp state/snapshots/snapshot_pace_test.cpp raft/snapshots/snapshot_service_test.cpp
-          raft/snapshots/snapshot_size_test.cpp
           state/snapshots/state_builder_test.cpp state/snapshots/witness_test.cpp
           state/applier_test.cpp state/revision_ages_test.cpp state/revision_pins_test.cpp state/store_quota_test.cpp state/watches_test.cpp
           state/memory_budget_test.cpp

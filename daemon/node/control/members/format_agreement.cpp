@@ -20,9 +20,9 @@ health::condition stays_packed(const std::string& name) {
           .title = "Snapshots stay packed",
           .text = phrases::escaped_text(name) +
                   " asks for plain snapshots, by its version or by storage.snapshot_format. "
-                  "But the data fits into the memory limit or the volume only packed.",
+                  "But at their full size, the keys and twice the history do not fit into the memory limit.",
           .advice = "Upgrade that member, or remove its setting. To go back to an earlier version, first make the data "
-                    "smaller or raise the limits.",
+                    "smaller or raise the limit.",
           .commands = {"quorumd du --memory"}};
 }
 

@@ -37,9 +37,8 @@ void history_limits::note_age() {
 void history_limits::compact() {
   const kv::store& store = state_.store();
   const bool counts_always = count_every_ == coro::duration::zero();
-  auto due =
-      store.due_compaction(counts_always, std::min(memory_->plain_history_bytes(store, memory_->history_bytes_max()),
-                                                   quota_use_of(store).history_bytes_max()));
+  auto due = store.due_compaction(counts_always,
+                                  std::min(memory_->history_bytes_max(store), quota_use_of(store).history_bytes_max()));
   if (!counts_always && store.settings() && loop_.now() >= count_at_) {
     count_at_ = loop_.now() + count_every_;
     const std::uint64_t keep = store.settings()->keep_revisions;
@@ -63,7 +62,7 @@ bool history_limits::blocks_puts() const {
 std::uint64_t history_limits::history_within(std::uint64_t sixteenths) const {
   const kv::quota_use use = quota_use_of(state_.store());
   const bool ignores_heap = is_history_slight(*memory_); // so that a burst of clients costs nobody an undo
-  if (use.without_history().is_full() || (memory_->is_full() && !ignores_heap) || memory_->is_oversized()) return 0;
+  if (use.without_history().is_full() || (memory_->is_full() && !ignores_heap)) return 0;
   const auto within = [&](std::uint64_t limit_bytes, std::uint64_t used_bytes, std::uint64_t history_bytes) {
     const std::uint64_t share = limit_bytes / 16 * sixteenths;
     return share - std::min(share, used_bytes - std::min(used_bytes, history_bytes));
@@ -72,10 +71,11 @@ std::uint64_t history_limits::history_within(std::uint64_t sixteenths) const {
   const std::uint64_t room_bytes =
       std::min(ignores_heap ? memory_->free_bytes() : memory_->room_bytes(), UINT64_MAX - all_bytes);
   const std::uint64_t in_memory =
-      within(std::min(all_bytes + room_bytes, memory_->memory_for_snapshots(grace_.stores_bytes_max)), all_bytes,
+      within(std::min(all_bytes + room_bytes, grace_.stores_bytes_max), all_bytes,
              kv::less_saved(use.history_bytes, memory_->counted(state_.store().savings()).history_bytes));
   return std::min({use.history_bytes_max(),
                    within(use.quota_bytes == 0 ? UINT64_MAX : use.quota_bytes, use.stored_bytes, use.history_bytes),
+                   within(grace_.volume_bytes_max, memory_->plain_bytes(), use.history_bytes),
                    memory_->plain_history_bytes(state_.store(), in_memory)});
 }
 

@@ -18,6 +18,7 @@ namespace quorumd::node {
 struct deletion_grace {
   kv::unix_seconds length_s = 0;
   std::uint64_t stores_bytes_max = UINT64_MAX; ///< the keyspaces' quotas may exceed the machine's memory
+  std::uint64_t volume_bytes_max = UINT64_MAX; ///< likewise for the volume, which counts values at their full size
 };
 
 /// Keeps the history of the store within the cluster's settings, and within what the keys leave of quota and memory.

@@ -15,7 +15,7 @@ class snapshot_schedule {
       , policy_(context.options.snapshots)
       , last_(context.state.applied()) {}
 
-  /// The newest snapshot has that index, and at most about the size of the present state and the excess.
+  /// The newest snapshot has that index, and at most about the memory of the present state and the excess.
   void restart_at(log_index index, std::uint64_t excess_bytes = 0);
   [[nodiscard]] log_index last() const { return last_; }
 

@@ -154,12 +154,6 @@ coro::task<snapshot_sender::open_reader> snapshot_sender::open(node_id to, trans
                         std::to_string(t.at_least.value()) + " is wanted");
     co_return nullptr;
   }
-  const memory_budget& memory = context_.machine.queues().memory();
-  const bool turns_plain = !memory.is_packed() || memory.fits_plain(); // see format_agreement
-  if (reader->info().is_packed && turns_plain && !knows(context_.peers, to, wire::feature_packed_snapshots)) {
-    fail(t, "the receiver needs a plain snapshot, which is about to replace the packed one");
-    co_return nullptr;
-  }
   t.pinned = t.mark.index;
   co_return reader;
 }

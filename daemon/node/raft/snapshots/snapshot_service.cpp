@@ -22,7 +22,7 @@ void snapshot_service::start() {
 }
 
 void snapshot_service::replace(applier::state received) {
-  taker_.forget(received.store->applied(), received.file_bytes);
+  taker_.forget(received.store->applied());
   replaced_.installed();
   backups_.release_stores();
   context_.tasks.spawn(

@@ -20,7 +20,7 @@ constexpr auto followers_time = std::chrono::milliseconds(500); // to fetch the 
 void snapshot_taker::follow_deletions() {
   if (!context_.machine.queues().outdated_snapshot() || !blocks_) return;
   if (std::exchange(restarted_, true))
-    count_deleted(stores_.memory_bytes - std::min(stores_.memory_bytes, encoded_bytes_));
+    count_deleted(memory_bytes_ - std::min(memory_bytes_, encoded_bytes_));
   else
     abandon();
 }
@@ -34,15 +34,10 @@ bool snapshot_taker::hurries() const {
          context_.outside.wal.delays_puts() || schedule_.is_short_of_space();
 }
 
-snapshot_size::stores snapshot_taker::stores_now() const {
-  return {.memory_bytes = context_.machine.queues().memory_bytes(),
-          .plain_bytes = context_.machine.queues().stored_bytes()};
-}
-
-/// The entries that arrive during a snapshot are not in it.
+/// A file is smaller than its stores' full size, unless it repeats long keys for many versions, or has many users.
+/// Their memory is no bound: each block repeats the bases of its packed values, so a file may save nothing by packing.
 std::uint64_t snapshot_taker::expected_bytes() const {
-  if (is_writing_) return std::max(needed_bytes_, size_.needed_bytes(stores_now(), 0));
-  return size_.needed_bytes(stores_now(), context_.outside.wal.logged_since(context_.group(), schedule_.last()));
+  return std::max(context_.machine.queues().stored_bytes(), is_writing_ ? stored_bytes_ : 0) + excess_bytes_;
 }
 
 /// The log may wait while this holds, so each case must end without it.
@@ -108,12 +103,11 @@ void snapshot_taker::applied() {
   follow_deletions();
   peak_.follow(context_.machine.queues().memory_bytes());
   // On a small volume, the state could outgrow its claim before the next maintain().
-  const std::uint64_t claim_bytes_max = context_.machine.queues().stored_bytes() + size_.excess_bytes();
-  if (std::cmp_less(context_.outside.wal.budget().headroom_bytes / 2, claim_bytes_max)) claim_space();
+  if (std::cmp_less(context_.outside.wal.budget().headroom_bytes / 2, expected_bytes())) claim_space();
   if (taking_ || too_early() || !context_.admitted.corrupt().empty()) return;
   if (context_.machine.queues().reached() <= schedule_.last()) return;
   // At once while there is room, because the next entries may use it.
-  const bool fits_now = found_no_room_ != 0 && context_.machine.queues().memory_bytes() < found_no_room_ / 2;
+  const bool fits_now = found_no_room_ != 0 && context_.machine.queues().stored_bytes() < found_no_room_ / 2;
   if (fits_now || is_due_by_space() || (schedule_.is_due_by_entries() && context_.loop.now() >= rests_until_))
     due_.set();
 }
@@ -205,9 +199,8 @@ void snapshot_taker::abandon() {
   ready_.set();
 }
 
-void snapshot_taker::forget(log_index installed, std::uint64_t file_bytes) {
+void snapshot_taker::forget(log_index installed) {
   abandon();
-  size_.loaded(file_bytes);
   schedule_.restart_at(installed);
   peak_.clear();
   newest_is_packed_.reset();
@@ -225,10 +218,6 @@ void snapshot_taker::give_up(std::string why) {
 
 coro::task<void> snapshot_taker::run() {
   schedule_.restart_at(schedule_.last()); // the tenants exist by now
-  if (context_.state.began_packed())
-    size_.written(stores_now(), context_.state.loaded_bytes());
-  else
-    size_.loaded(context_.state.loaded_bytes());
   peak_.follow(context_.machine.queues().memory_bytes());
   claim_space();
   for (;;) {
@@ -246,9 +235,9 @@ coro::task<void> snapshot_taker::run() {
       continue;
     }
     written_bytes_ = taken->bytes;
-    size_.written(stores_, taken->bytes);
+    excess_bytes_ = taken->bytes - std::min(taken->bytes, stored_bytes_);
     newest_is_packed_ = taken->info.is_packed;
-    schedule_.restart_at(mark_.index, size_.excess_bytes());
+    schedule_.restart_at(mark_.index, taken->bytes - std::min(taken->bytes, memory_bytes_));
     peak_.snapshot_taken();
     newest_ = mark_;
     is_ahead_ = false;
@@ -288,9 +277,9 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   mark_ = mark_at(context_.machine.queues().reached());
   const bool is_packed = context_.machine.queues().memory().is_packed();
   blocks_.emplace(context_.machine.queues(), ready_, is_packed ? kv::snapshot_scope::packed : kv::snapshot_scope::all);
-  stores_ = stores_now();
-  needed_bytes_ = expected_bytes();
-  peak_.snapshot_began(stores_.memory_bytes);
+  stored_bytes_ = context_.machine.queues().stored_bytes();
+  memory_bytes_ = context_.machine.queues().memory_bytes();
+  peak_.snapshot_began(memory_bytes_);
   is_writing_ = true;
   claim_space();
 
@@ -300,7 +289,7 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
                                     .created_unix_ms = context_.loop.timers().the_clock().calendar_ms(),
                                     .uses_tls = policy_.uses_tls,
                                     .is_packed = is_packed,
-                                    .plain_bytes = is_packed ? stores_.plain_bytes : 0};
+                                    .plain_bytes = is_packed ? stored_bytes_ : 0};
   auto create = [place = context_.outside.snapshots, info] {
     return storage::snapshot_writer::create(place.files, place.directory, info);
   };
@@ -350,7 +339,7 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
 
     written_bytes_ = writer.written_bytes();
     encoded_bytes_ += block_.size();
-    if (deleted_bytes_ != 0) count_deleted(stores_.memory_bytes - std::min(stores_.memory_bytes, encoded_bytes_));
+    if (deleted_bytes_ != 0) count_deleted(memory_bytes_ - std::min(memory_bytes_, encoded_bytes_));
     claim_space();
     co_await pace_.after_piece(writer.last_block_bytes(), context_.loop.now() - begun);
   }
@@ -371,7 +360,7 @@ bool snapshot_taker::too_early() const {
   const coro::time_point now = context_.loop.now();
   if (now >= not_before_) return false;
   if (found_no_room_ == 0) return true;
-  const bool has_shrunk = context_.machine.queues().memory_bytes() < found_no_room_ / 2;
+  const bool has_shrunk = context_.machine.queues().stored_bytes() < found_no_room_ / 2;
   return !has_shrunk && (now < failed_at_ + quick_retry || !context_.outside.wal.accepting_puts());
 }
 
@@ -380,30 +369,27 @@ void snapshot_taker::failed(const storage::error& e) {
   const bool is_first = e.code == storage::error_code::no_space && found_no_room_ == 0;
   failed_at_ = context_.loop.now();
   not_before_ = failed_at_ + (is_first ? coro::duration(quick_retry) : policy_.retry_after);
-  found_no_room_ = e.code == storage::error_code::no_space ? context_.machine.queues().memory_bytes() + 1 : 0;
+  found_no_room_ = e.code == storage::error_code::no_space ? context_.machine.queues().stored_bytes() + 1 : 0;
   last_failure_ = e.message();
   context_.observer.snapshot_failed(last_failure_);
   if (e.code != storage::error_code::no_space) return;
   // If the estimate was too low, the volume must not seem to have room for the next attempt.
-  size_.failed(stores_, written_bytes_);
+  excess_bytes_ = std::max(excess_bytes_, written_bytes_ - std::min(written_bytes_, stored_bytes_));
   context_.outside.wal.report_no_space(e);
 }
 
 /// The stores' figures do not show a file's excess, so history would not yield to it otherwise. The log runs out of
 /// headroom some seconds before it refuses puts.
 void snapshot_taker::check_excess() {
-  memory_budget& memory = context_.machine.queues().memory();
-  const std::uint64_t repeated_bytes = size_.repeated_bytes(stores_now());
-  memory.repeated_bases_resized(std::exchange(repeated_bytes_, repeated_bytes), repeated_bytes);
-
   const storage::log_budget b = context_.outside.wal.budget();
   const bool is_stuck = found_no_room_ != 0 || !context_.outside.wal.accepting_puts() ||
                         (b.headroom_bytes <= 0 && relief() != storage::log_relief::soon);
   // Another program may have taken the space for a moment, which must not cost an ordinary store its history.
-  const bool is_cause = size_.excess_bytes() > stores_.memory_bytes ||
-                        memory.stored_bytes() + size_.excess_bytes() > memory.volume_capacity() / 4 * 3;
-  const bool is = is_stuck && is_cause && size_.excess_bytes() > b.segment_bytes / 2;
-  if (std::exchange(is_oversized_, is) != is) memory.count_oversized(is);
+  const memory_budget& memory = context_.machine.queues().memory();
+  const bool is_cause =
+      excess_bytes_ > stored_bytes_ || memory.plain_bytes() + excess_bytes_ > memory.volume_capacity() / 4 * 3;
+  const bool is = is_stuck && is_cause && excess_bytes_ > b.segment_bytes / 2;
+  if (std::exchange(is_oversized_, is) != is) context_.machine.queues().memory().count_oversized(is);
 }
 
 } // namespace quorumd::node

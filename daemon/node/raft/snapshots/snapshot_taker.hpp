@@ -5,7 +5,6 @@
 #include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/snapshots/replay_peak.hpp"
 #include "daemon/node/raft/snapshots/snapshot_schedule.hpp"
-#include "daemon/node/raft/snapshots/snapshot_size.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
@@ -70,9 +69,8 @@ class snapshot_taker final : public snapshot_producer {
   void log_persisted() {
     if (is_ahead_) shorten_log();
   }
-  /// The snapshots up to that index are replaced by a file of that size, or removed: gives up the one that is being
-  /// taken.
-  void forget(log_index installed, std::uint64_t file_bytes = 0);
+  /// The snapshots up to that index are replaced or removed: gives up the one that is being taken.
+  void forget(log_index installed);
   /// The state is corrupt: gives up the snapshot that is being taken. The log keeps its entries.
   void give_up(std::string why);
   /// Takes another snapshot, even if nothing was applied since the last one. Call this again until there is one.
@@ -93,7 +91,6 @@ class snapshot_taker final : public snapshot_producer {
   void lower_peak();
   void follow_format();
   void count_deleted(std::uint64_t bytes);
-  [[nodiscard]] snapshot_size::stores stores_now() const;
   [[nodiscard]] std::uint64_t expected_bytes() const;
   [[nodiscard]] bool would_free_log() const;
   [[nodiscard]] storage::log_relief relief() const;
@@ -129,7 +126,6 @@ class snapshot_taker final : public snapshot_producer {
   log_index unwanted_;                   ///< the entries up to here do not trail a snapshot
   log_index unpinned_;                   ///< the entries up to here do not even stay for a transfer or an archiver
   snapshot_schedule schedule_;
-  snapshot_size size_;
   replay_peak peak_;
   coro::time_point failed_at_;      ///< the last failure
   coro::time_point not_before_;     ///< after a failure
@@ -137,16 +133,15 @@ class snapshot_taker final : public snapshot_producer {
   coro::time_point rests_until_;    ///< after a snapshot on a full volume: only a lack of headroom causes another
   coro::time_point applied_at_;     ///< when the state was last seen at a new index
   log_index applied_;               ///< that index
-  snapshot_size::stores stores_;    ///< at the current snapshot
-  std::uint64_t needed_bytes_ = 0;  ///< its claim when it began
+  std::uint64_t stored_bytes_ = 0;  ///< the state's full size at the current snapshot
+  std::uint64_t memory_bytes_ = 0;  ///< its memory then
   std::uint64_t written_bytes_ = 0; ///< its file's size so far
   std::uint64_t encoded_bytes_ = 0; ///< the same before compression
-
-  std::uint64_t repeated_bytes_ = 0; ///< the bases that the memory budget expects the next file to repeat
-  std::uint64_t deleted_bytes_ = 0;  ///< the memory of deleted keyspaces that the current snapshot may hold
-  bool is_writing_ = false;          ///< until the current snapshot has failed, or has replaced the old file
-  std::uint64_t found_no_room_ = 0;  ///< size of the state when the disk was too full for it; 0: it was not
-  bool is_oversized_ = false;        ///< the log lacks space, and the last file's excess is the cause
+  std::uint64_t excess_bytes_ = 0;  ///< the last file was that much larger than its state
+  std::uint64_t deleted_bytes_ = 0; ///< the memory of deleted keyspaces that the current snapshot may hold
+  bool is_writing_ = false;         ///< until the current snapshot has failed, or has replaced the old file
+  std::uint64_t found_no_room_ = 0; ///< size of the state when the disk was too full for it; 0: it was not
+  bool is_oversized_ = false;       ///< the log lacks space, and that excess is the cause
   std::string last_failure_;
   bool taking_ = false;
   bool forgotten_ = false;

@@ -96,7 +96,7 @@ coro::task<tenant_backups::exported> tenant_backups::read_store(std::shared_ptr<
                                     .mark = {.index = at, .term = context_.core.term_at(at), .members = {}},
                                     .created_unix_ms = context_.loop.timers().the_clock().calendar_ms()};
   // The scratch file leaves the space for the group's next snapshot.
-  const std::uint64_t needed_bytes = stores.find(b->of)->store().stored_bytes() + stores.memory_bytes();
+  const std::uint64_t needed_bytes = stores.find(b->of)->store().stored_bytes() + stores.stored_bytes();
   b->blocks.emplace(stores, b->changed, b->of);
   auto begin = [&place, &info, needed_bytes,
                 of = b->of]() -> storage::result<std::unique_ptr<etcd_files::etcd_export>> {

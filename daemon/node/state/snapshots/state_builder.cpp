@@ -19,7 +19,6 @@ storage::error damaged(const std::string& path, const std::string& what) {
 storage::result<bool> state_builder::read_on(storage::snapshot_reader& reader, std::size_t bytes_max) {
   path_ = reader.path();
   state_.is_packed = reader.info().is_packed;
-  state_.file_bytes = reader.bytes();
   const std::uint64_t until = reader.decompressed_position() + bytes_max;
   storage::result<bool> more = true;
   storage::result<void> taken;

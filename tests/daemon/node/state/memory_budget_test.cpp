@@ -46,13 +46,14 @@ TEST_CASE("memory budget: history makes puts wait, and only keys refuse them") {
   CHECK(r.budget.objection().find("40 MiB that n1 can hold") != std::string::npos);
 }
 
-TEST_CASE("memory budget: history also yields to the volume") {
+TEST_CASE("memory budget: history also yields to the volume, which counts values at their full size") {
   budget_rig r;
   r.budget.set_volume_capacity(20 * r.mib);
-  r.budget.resized(0, 10 * r.mib);
-  r.budget.history_resized(0, 4 * r.mib);
+  r.budget.resized(0, 2 * r.mib);
+  r.budget.history_resized(0, r.mib);
+  r.budget.plain_resized(0, 14 * r.mib);
   CHECK(r.budget.history_bytes_max() == 6 * r.mib);
-  r.budget.resized(10 * r.mib, 30 * r.mib);
+  r.budget.plain_resized(14 * r.mib, 34 * r.mib);
   CHECK(r.budget.history_bytes_max() == r.mib);
   CHECK_FALSE(r.budget.is_full());
 }
