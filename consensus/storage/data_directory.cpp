@@ -135,6 +135,8 @@ result<void> check_fresh(file_system& fs, const std::string& directory, const st
     if (name.starts_with(new_key_name)) continue;   // the charter needs it before the first start
     if (name.starts_with("tls-")) continue;         // an invited member gets its certificate before it joins
     if (name.starts_with('.')) continue;            // it is the home of the service's user, and `mv *` leaves these
+    // A member that waits to join has opened its admin socket, which may be here with its lock.
+    if (name.ends_with(".lock") || std::ranges::count(*names, name + ".lock") != 0) continue;
     return error(error_code::foreign, directory,
                  "the directory is not empty (it holds '" + name +
                      "') and has no identity of a quorumd data directory: set node.data_dir to an empty directory");

@@ -199,7 +199,8 @@ class Grown(StartTest):
         c = self.grown(("storage.trailing_bytes=0",))
         for n in range(250):
             c.cli(0, "put", "filler", str(n))
-        self.is_repaired(c, "snapshots/*", c.peer(1).encode(), "received a snapshot in place")
+        zstd_magic = b"\x28\xb5\x2f\xfd"  # the first block has the members
+        self.is_repaired(c, f"snapshots/{1:016x}-*", zstd_magic, "received a snapshot in place")
 
     def test_the_emptied_founder_raises_the_alarm(self):
         c = self.grown()

@@ -1,4 +1,5 @@
 #include "tests/cluster/cluster.hpp"
+#include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
@@ -83,9 +84,11 @@ std::string first_then_rest(const cluster& c, std::size_t first) {
 }
 
 /// Values so large that their export does not fit into a pipe and a page.
-std::vector<word> large_words(std::size_t count) {
+/// The values of different rounds have nothing in common, so each takes its full size.
+std::vector<word> large_words(std::size_t count, std::size_t round = 0) {
   auto words = make_words(count);
-  for (word& w : words) w.value += std::string(1000, 'x');
+  for (std::size_t i = 0; i != count; ++i)
+    for (const char c : testing::noise(1000, round * count + i)) words[i].value += static_cast<char>('a' + (c & 15));
   return words;
 }
 
@@ -316,11 +319,8 @@ TEST_CASE("an export that needs too much history fails and names the limit") {
   REQUIRE(c.anywhere({"import", "-"}, to_lines(words)).code == 0);
   background exported(c, {"export", "--endpoint", c.endpoints()});
   REQUIRE(exported.read(100'000, seconds(10)));
-  for (int round = 0; round < 2; ++round) {
-    auto overwrites = words;
-    for (word& w : overwrites) w.value[0] = static_cast<char>('0' + round);
-    REQUIRE(c.anywhere({"import", "-"}, to_lines(overwrites)).code == 0);
-  }
+  for (std::size_t round = 1; round <= 2; ++round)
+    REQUIRE(c.anywhere({"import", "-"}, to_lines(large_words(8000, round))).code == 0);
   REQUIRE(exported.end(seconds(20)) == 2);
   REQUIRE_MESSAGE(exported.errors().find("history.pinned_bytes_max") != std::string::npos, exported.errors());
 }
