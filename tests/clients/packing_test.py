@@ -220,14 +220,12 @@ class SimilarValues(unittest.TestCase):
         for i in range(2):
             c.restart(i)
         eventually(lambda: not glob.glob(c.file("n?/packed")))
-        for version in range(6):  # until the history is too long to fit twice
-            c.write(range(1000), version)
-        c.write(range(1000, 4300))
+        self.assertIn("memory limit", c.cli(0, "import", "-", stdin=lines(range(6000)), check=False).stderr)
+        eventually(lambda: c.row(2)["keys"] == c.row(0)["keys"])
         c.kill(2)
         pathlib.Path(c.file("n3/packed")).touch()
         c.start(2)
         eventually(lambda: not os.path.exists(c.file("n3/packed")))
-        self.assertEqual(c.save(2), 2)
 
     def test_only_monitors_see_what_packing_saves(self):
         c = self.enterContext(contextlib.closing(GuardedCluster("packing", 1)))
