@@ -232,10 +232,10 @@ TEST_CASE("keys with different permissions share no base, because sizes would te
   for (const char* key : {"a/1", "b/1", "c/1", "d", "e"}) write(s, key, secret);
   CHECK(saved(s) == 0);
   write(s, "b/2", secret);
-  CHECK(saved(s) / 100 == 19);
+  CHECK(saved(s) == 2000);
   rig.must(delete_role{"b"});
   write(s, "b/0", secret);
-  CHECK(saved(s) / 100 == 39);
+  CHECK(saved(s) == 4000);
 }
 
 TEST_CASE("compares, orders, events and kept answers see the whole value") {
