@@ -124,9 +124,18 @@ result<void> write_identity(file_system& fs, const std::string& directory, const
   return replace_file(fs, join(directory, identity_name), bytes_of(encode(i)));
 }
 
+/// Whether the entry is that socket, its lock, or a directory that holds nothing else.
+bool is_only_socket(file_system& fs, const std::string& entry, const std::string& socket) {
+  if (entry == socket || entry == socket + ".lock") return true;
+  if (!socket.starts_with(entry + '/')) return false;
+  const result<std::vector<std::string>> names = fs.list(entry);
+  return names && std::ranges::all_of(*names, [&](const auto& n) { return is_only_socket(fs, join(entry, n), socket); });
+}
+
 /// A directory without an identity must not contain any data. An interrupted creation may have left the note that the
 /// log has not begun.
-result<void> check_fresh(file_system& fs, const std::string& directory, const std::string& not_begun) {
+result<void> check_fresh(file_system& fs, const std::string& directory, const std::string& not_begun,
+ const std::string& socket) {
   const result<std::vector<std::string>> names = fs.list(directory);
   if (!names) return names.error();
   for (const std::string& name : *names) {
@@ -135,8 +144,7 @@ result<void> check_fresh(file_system& fs, const std::string& directory, const st
     if (name.starts_with(new_key_name)) continue;   // the charter needs it before the first start
     if (name.starts_with("tls-")) continue;         // an invited member gets its certificate before it joins
     if (name.starts_with('.')) continue;            // it is the home of the service's user, and `mv *` leaves these
-    // A member that waits to join has opened its admin socket, which may be here with its lock.
-    if (name.ends_with(".lock") || std::ranges::count(*names, name + ".lock") != 0) continue;
+    if (!socket.empty() && is_only_socket(fs, join(directory, name), join(directory, socket))) continue;
     return error(error_code::foreign, directory,
                  "the directory is not empty (it holds '" + name +
                      "') and has no identity of a quorumd data directory: set node.data_dir to an empty directory");
@@ -145,10 +153,10 @@ result<void> check_fresh(file_system& fs, const std::string& directory, const st
 }
 
 result<identity> create(file_system& fs, const std::string& path, const identity& expected, log_extent& extent,
-                        coro::entropy& random, const std::function<result<void>()>& fill) {
+                        coro::entropy& random, const std::function<result<void>()>& fill, const std::string& socket) {
   const result<std::optional<std::uint64_t>> reached = extent.read();
   if (!reached) return reached.error();
-  const result<void> fresh = check_fresh(fs, path, *reached == 0 ? extent.name() : std::string());
+  const result<void> fresh = check_fresh(fs, path, *reached == 0 ? extent.name() : std::string(), socket);
   if (!fresh) return fresh.error();
   // The identity is written last. So if it exists, the note exists too.
   const result<void> noted = extent.set(0);
@@ -243,7 +251,7 @@ result<void> data_directory::note_beginning(file_system& fs, std::vector<std::by
 
 result<std::unique_ptr<data_directory>> data_directory::open(file_system& fs, std::string path,
                                                              const storage::identity& expected, coro::entropy& random,
-                                                             const std::function<result<void>()>& fill) {
+                                                             const std::function<result<void>()>& fill, const std::string& socket) {
   const result<void> made = fs.make_directory(path);
   if (!made) return made.error();
   result<std::unique_ptr<file_lock>> lock = fs.lock(join(path, "LOCK"));
@@ -259,7 +267,7 @@ result<std::unique_ptr<data_directory>> data_directory::open(file_system& fs, st
   log_extent extent(fs, join(path, log_directory));
   result<storage::identity> found = read_identity(fs, path);
   if (!found && found.error().code == error_code::not_found) {
-    found = create(fs, path, expected, extent, random, fill);
+    found = create(fs, path, expected, extent, random, fill, socket);
   } else if (found) {
     const result<void> there = check_log_is_there(fs, extent, join(path, log_directory));
     if (!there) return there.error();
@@ -279,7 +287,7 @@ result<std::unique_ptr<data_directory>> data_directory::open(file_system& fs, st
 
 result<void> write_new_key(file_system& fs, const std::string& path, const std::string& text) {
   if (const result<void> made = fs.make_directory(path); !made) return made;
-  if (const result<void> fresh = check_fresh(fs, path, {}); !fresh) return fresh;
+  if (const result<void> fresh = check_fresh(fs, path, {}, {}); !fresh) return fresh;
   return replace_file(fs, join(path, new_key_name), bytes_of(text));
 }
 

@@ -31,6 +31,7 @@ storage::result<std::unique_ptr<node>> node::open(node_options o, environment s,
 
 recovery_options node::recovery() const {
   recovery_options o{.data_dir = options_.data_dir,
+ .admin_socket = options_.admin_socket,
                      .joined = options_.joined,
                      .transport = options_.transport,
                      .wal = options_.wal,

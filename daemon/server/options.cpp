@@ -87,6 +87,8 @@ wire::local_identity identity_of(const config::settings& s) {
 node::node_options node_options_of(const config::settings& s) {
   node::node_options o;
   o.data_dir = s.node.data_dir.string();
+  std::error_code unrelated;
+  o.admin_socket = std::filesystem::relative(s.listen.admin, s.node.data_dir, unrelated).string();
   o.self = identity_of(s);
   o.group.groups = s.keyspaces.groups != 0 ? s.keyspaces.groups : std::min(loops_of(s), wire::groups_max);
   o.transport.listen = endpoint_of(s.listen.peer);

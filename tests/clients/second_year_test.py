@@ -135,8 +135,9 @@ class SecondYear(unittest.TestCase):
         with open(c.file("n4.log"), "ab") as log:
             c.processes.append(subprocess.Popen(
                 [QUORUMD, "serve", "--join", c.client((c.leader() + 1) % 3), "--name", "n4", "--data-dir", c.file("n4"),
-                 "--set", f"listen.peer={c.peer(3)}", "--set", f"listen.client={c.client(3)}"], stderr=log))
-        eventually(lambda: os.path.exists(c.file("n4/admin.sock")))  # its own socket must not make the directory foreign
+                 "--set", f"listen.peer={c.peer(3)}", "--set", f"listen.client={c.client(3)}",
+                 "--set", f"listen.admin={c.file('n4/run/admin.sock')}"], stderr=log))
+        eventually(lambda: os.path.exists(c.file("n4/run/admin.sock")))  # its own socket must not make the directory foreign
         run([QUORUMD, "--socket", c.file("n1.sock"), "member", "add", f"n4={c.peer(3)}", "--timeout", "30s"])
 
     def test_a_terminal_asks_twice_for_a_new_password(self):

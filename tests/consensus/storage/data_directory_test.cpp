@@ -101,6 +101,24 @@ TEST_CASE("a directory that holds something else is refused") {
   CHECK(d.error().message().find("'wal'") != std::string::npos);
 }
 
+TEST_CASE("a new directory may hold the member's admin socket, and nothing that only looks like one") {
+  const auto opens = [](const std::string& socket, std::initializer_list<std::string> files) {
+    memory_files disk;
+    counting_entropy random(1);
+    for (const std::string& name : files) {
+      REQUIRE(disk.make_directory(parent_of("/data/" + name)).has_value());
+      REQUIRE(disk.open("/data/" + name, file_system::mode::create).has_value());
+    }
+    return data_directory::open(disk, "/data", node_one(), random, {}, socket).has_value();
+  };
+  CHECK(opens("a.sock", {"a.sock", "a.sock.lock"}));
+  CHECK(opens("run/a.sock", {"run/a.sock", "run/a.sock.lock"}));
+  CHECK_FALSE(opens("run/a.sock", {"run/a.sock", "run/notes"}));
+  CHECK_FALSE(opens("a.sock", {"Cargo.lock"}));
+  CHECK_FALSE(opens("a.sock", {"db/x", "db.lock"}));
+  CHECK_FALSE(opens("../run/a.sock", {"a.sock", "a.sock.lock"}));
+}
+
 TEST_CASE("a damaged identity is refused at every byte") {
   memory_files whole;
   counting_entropy random(1);

@@ -47,6 +47,7 @@ class peer_repair {
 
 struct recovery_options {
   std::string data_dir;
+  std::string admin_socket{}; ///< relative to data_dir
   /// For a node that joins a cluster: the members as the leader named them. Used when the directory is created.
   std::optional<introduction> joined;
   wire::transport_options
