@@ -184,6 +184,7 @@ class server final : private node::process_reports {
     auto opened = node::node::open(std::move(options), seams, aid.progress(), &aid);
     if (!opened) return opened.error();
     node_ = std::move(*opened);
+    node_->memory().set_volume_capacity(volume_capacity_of(settings_)); // the format of snapshots depends on it
     routes_file_.load();
     return {};
   }

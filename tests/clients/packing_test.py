@@ -214,6 +214,21 @@ class SimilarValues(unittest.TestCase):
         c.admin(0, "leader", "transfer", "n1")
         c.write(range(9000, 9100))
 
+    def test_a_lower_limit_does_not_overrule_a_member_that_is_down(self):
+        c = self.cluster(3)
+        c.plain = {2}
+        c.restart(2)
+        eventually(lambda: not glob.glob(c.file("n?/packed")))
+        c.write(range(5500))
+        c.kill(2)
+        c.settings += LIMIT
+        for i in range(2):
+            c.restart(i)
+        for i in range(2):
+            c.cli(i, "del", f"pods/00000{i}")
+            c.admin(i, "snapshot", "save", c.file("backup"), "--force")
+        self.assertEqual((c.formats(0), c.formats(1), glob.glob(c.file("n?/packed"))), ({2}, {2}, []))
+
     def test_a_marker_from_before_a_rollback_does_not_keep_the_format(self):
         c = self.cluster(3, *LIMIT)
         c.plain = {0, 1}

@@ -29,7 +29,7 @@ void memory_budget::set_plain_for(const std::string& member) {
 
 /// A keyspace keeps only as much history as is still free.
 bool memory_budget::fits_plain() const {
-  return capacity_beyond(plain_ + plain_history_) != 0;
+  return capacity_beyond(plain_ + plain_history_) != 0 && plain_ <= volume_capacity_;
 }
 
 kv::packing_savings memory_budget::counted(const kv::packing_savings& s) const {

@@ -33,10 +33,11 @@ class memory_budget {
   [[nodiscard]] kv::packing_savings counted(const kv::packing_savings& s) const;
   /// So much of the store's history, as its quota counts, takes that much of this budget.
   [[nodiscard]] std::uint64_t plain_history_bytes(const kv::store& s, std::uint64_t bytes) const;
-  /// Whether all keys and all history could stay if values counted at their full size.
+  /// Whether all keys and all history could stay if values counted at their full size, and the volume holds two such
+  /// snapshots.
   [[nodiscard]] bool fits_plain() const;
-  /// Whether their full size exceeds the capacity by more than the writes in flight can explain.
-  [[nodiscard]] bool far_exceeds_plain() const { return capacity_beyond(plain_ - plain_ / 8) == 0; }
+  /// The memory for all stores; UINT64_MAX without a limit.
+  [[nodiscard]] std::uint64_t capacity_bytes() const { return capacity_beyond(0); }
   /// Names the member that needs plain snapshots or may need them, for objection(); empty: none does.
   void set_plain_for(const std::string& member);
   /// Measures the heap, beside the capacity that the stores may still take. Call it in each turn of a group.

@@ -20,9 +20,9 @@ health::condition stays_packed(const std::string& name) {
           .title = "Snapshots stay packed",
           .text = phrases::escaped_text(name) +
                   " asks for plain snapshots, by its version or by storage.snapshot_format. "
-                  "But at their full size, the keys and twice the history do not fit into the memory limit.",
+                  "But at their full size, the keys and their history do not fit into the memory limit or the volume.",
           .advice = "Upgrade that member, or remove its setting. To go back to an earlier version, first make the data "
-                    "smaller or raise the limit.",
+                    "smaller or raise the limits.",
           .commands = {"quorumd du --memory"}};
 }
 
@@ -45,10 +45,10 @@ void format_agreement::maintain(const roster& members, std::size_t groups) {
   const bool all_agree = !objects && unmet.empty();
   was_packed_ = was_packed_ || budget_.is_packed();
   is_confirmed_ = is_confirmed_ || 2 * supporters > members.records.size() || context_.state.began_packed();
-  const bool can_judge = objects && has_replayed(groups);
-  // Only a leader that counts packed values lets the stores grow so far. This member may have given way while it
-  // lagged, or it lacks a member that the leader has met.
-  const bool must_follow = budget_.far_exceeds_plain() && (was_packed_ || !objects);
+  const bool is_replayed = has_replayed(groups);
+  const bool can_judge = objects && is_replayed;
+  // This member may have given way while it lagged, or it lacks a member that the leader has met.
+  const bool must_follow = has_outgrown_plain(is_replayed) && (was_packed_ || !objects);
   if (all_agree || must_follow)
     budget_.set_packed(true);
   else if (can_judge && (budget_.fits_plain() || !is_confirmed_))
@@ -65,6 +65,15 @@ void format_agreement::maintain(const roster& members, std::size_t groups) {
   if (std::exchange(overruled_, overruled) == overruled) return;
   context_.machine.conditions().post("format", overruled.empty() ? std::vector<health::condition>()
                                                                  : std::vector{stays_packed(overruled)});
+}
+
+/// Whether the stores have grown far beyond the capacity at their full size. Only a leader that counts packed values
+/// lets them. Their size alone proves nothing, because the limit may have been lowered.
+bool format_agreement::has_outgrown_plain(bool is_replayed) {
+  const std::uint64_t bytes = budget_.plain_bytes();
+  const bool is_same_limit = std::exchange(capacity_bytes_, budget_.capacity_bytes()) == budget_.capacity_bytes();
+  least_plain_bytes_ = is_replayed && is_same_limit ? std::min(least_plain_bytes_, bytes) : bytes;
+  return bytes - bytes / 8 > std::max(capacity_bytes_, least_plain_bytes_); // the eighth is for writes in flight
 }
 
 /// Whether the stores of all groups have at least their size from before the start.

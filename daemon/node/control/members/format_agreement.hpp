@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <cstdint>
 
 namespace quorumd::node {
 
@@ -14,7 +15,7 @@ namespace quorumd::node {
 /// directory. So neither a restart nor a member that is down changes it. Belongs to the first group's loop.
 ///
 /// The format becomes packed when this member has met all others and each supports it, or when it loads such a
-/// snapshot. It becomes plain when a member objects, unless counting whole values would cost any history or put. So one
+/// snapshot. It becomes plain when a member objects, unless whole values would cost any history or put. So one
 /// member with an old program or a wrong setting harms nobody else.
 class format_agreement {
  public:
@@ -27,6 +28,7 @@ class format_agreement {
 
  private:
   [[nodiscard]] bool has_replayed(std::size_t groups) const;
+  [[nodiscard]] bool has_outgrown_plain(bool is_replayed);
   [[nodiscard]] coro::task<void> save(bool is_packed);
 
   const raft_context& context_;
@@ -35,6 +37,8 @@ class format_agreement {
   /// A packed snapshot or a majority speaks for the format too. The marker alone may be stale, because an earlier
   /// version may have used the directory since.
   bool is_confirmed_ = false;
+  std::uint64_t capacity_bytes_ = 0;
+  std::uint64_t least_plain_bytes_ = 0; ///< of the stores, since the replay and since that capacity holds
   std::optional<bool> saved_; ///< the marker on the disk; empty: not known
   coro::time_point save_at_;  ///< the earliest next attempt
   std::string overruled_;     ///< the member that needs plain snapshots and does not get them; empty: none
