@@ -56,7 +56,8 @@ def measure(build: pathlib.Path, runs: int) -> str:
               repeated(runs, sys.executable, "-B", HERE.parent / "growth.py"),
               repeated(runs, sys.executable, "-B", HERE.parent / "peers/limits.py", build),
               output_of(sys.executable, "-B", HERE.parent / "peers/everyday.py", build),
-              output_of(sys.executable, "-B", HERE.parent / "peers/everyday.py", build, "--tls", "--pods", "--updates=300"), peers]
+              output_of(sys.executable, "-B", HERE.parent / "peers/everyday.py", build, "--tls", "--pods", "--go", "--updates=300"),
+              peers]
     return "\n".join([f"{machine(build)} The run took {(time.monotonic() - began) / 60:.0f} minutes. {SPREAD} "
                       f"Runs of the benchmarks of bottlenecks, growth and RPC: {runs}.\n", *tables])
 
@@ -78,7 +79,7 @@ def fill(template, measured):
         return f"{times:.{0 if times >= 10 else 1}f}"
 
     kinds = {"machine": lambda: measured.splitlines()[0],
-             "etcd": lambda: re.search(r"etcd \d+(\.\d+)+", measured)[0],
+             "etcd": lambda table=None: re.search(r"etcd \d+(\.\d+)+", tables[table].text if table else measured)[0],
              "quorumd": lambda: re.search(r"quorumd \d+(\.\d+)+", measured)[0],
              "table": lambda name, omit=None: without(tables[name].text, omit) if omit else tables[name].text,
              "plot": lambda name: f"![{PLOTS[name].title}](../images/performance/{name}.svg)",
