@@ -129,13 +129,14 @@ bool is_only_socket(file_system& fs, const std::string& entry, const std::string
   if (entry == socket || entry == socket + ".lock") return true;
   if (!socket.starts_with(entry + '/')) return false;
   const result<std::vector<std::string>> names = fs.list(entry);
-  return names && std::ranges::all_of(*names, [&](const auto& n) { return is_only_socket(fs, join(entry, n), socket); });
+  return names &&
+         std::ranges::all_of(*names, [&](const auto& n) { return is_only_socket(fs, join(entry, n), socket); });
 }
 
 /// A directory without an identity must not contain any data. An interrupted creation may have left the note that the
 /// log has not begun.
 result<void> check_fresh(file_system& fs, const std::string& directory, const std::string& not_begun,
- const std::string& socket) {
+                         const std::string& socket) {
   const result<std::vector<std::string>> names = fs.list(directory);
   if (!names) return names.error();
   for (const std::string& name : *names) {
@@ -251,7 +252,8 @@ result<void> data_directory::note_beginning(file_system& fs, std::vector<std::by
 
 result<std::unique_ptr<data_directory>> data_directory::open(file_system& fs, std::string path,
                                                              const storage::identity& expected, coro::entropy& random,
-                                                             const std::function<result<void>()>& fill, const std::string& socket) {
+                                                             const std::function<result<void>()>& fill,
+                                                             const std::string& socket) {
   const result<void> made = fs.make_directory(path);
   if (!made) return made.error();
   result<std::unique_ptr<file_lock>> lock = fs.lock(join(path, "LOCK"));

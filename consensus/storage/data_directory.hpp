@@ -37,11 +37,12 @@ class data_directory {
   /// and node. The incarnation is not compared, nor is the number of the cluster if none is expected. Errors: `locked`
   /// (names the other process if known), `foreign` (another cluster, node or format version; says what to do),
   /// `corrupt`, `no_space`, `io`. A new directory gets its identity after `fill` succeeded. If `fill` fails or is
-  /// interrupted, the directory does not count as a data directory. A member that waits to join has opened its admin socket
-  /// already, so the directory may hold `socket`, a relative path.
+  /// interrupted, the directory does not count as a data directory. A member that waits to join has opened its admin
+  /// socket already, so the directory may hold `socket`, a relative path.
   [[nodiscard]] static result<std::unique_ptr<data_directory>> open(file_system& fs, std::string path,
                                                                     const identity& expected, coro::entropy& random,
-                                                                    const std::function<result<void>()>& fill = {}, const std::string& socket = {});
+                                                                    const std::function<result<void>()>& fill = {},
+                                                                    const std::string& socket = {});
 
   [[nodiscard]] const storage::identity& identity() const { return identity_; }
   /// Returns `foreign` if the cluster has another number.

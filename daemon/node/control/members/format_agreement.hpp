@@ -5,9 +5,9 @@
 #include "daemon/node/raft/raft_context.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
-#include <cstdint>
 
 namespace quorumd::node {
 
@@ -38,10 +38,10 @@ class format_agreement {
   /// version may have used the directory since.
   bool is_confirmed_ = false;
   std::uint64_t capacity_bytes_ = 0;
-  std::uint64_t least_plain_bytes_ = 0; ///< of the stores, since the replay and since that capacity holds
-  std::optional<bool> saved_; ///< the marker on the disk; empty: not known
-  coro::time_point save_at_;  ///< the earliest next attempt
-  std::string overruled_;     ///< the member that needs plain snapshots and does not get them; empty: none
+  std::uint64_t least_plain_bytes_ = 0; ///< their lowest size since the replay and under that capacity
+  std::optional<bool> saved_;           ///< the marker on the disk; empty: not known
+  coro::time_point save_at_;            ///< the earliest next attempt
+  std::string overruled_;               ///< the member that needs plain snapshots and does not get them; empty: none
 };
 
 } // namespace quorumd::node
