@@ -53,6 +53,8 @@ inline constexpr std::uint64_t feature_keyspaces = 65536;
 inline constexpr std::uint64_t feature_charter_level_9 = 131072;
 /// Reads packed snapshots (storage::snapshot_info), and lets the members write them.
 inline constexpr std::uint64_t feature_packed_snapshots = 262144;
+/// It knows standbys (kv::standby_level).
+inline constexpr std::uint64_t feature_standby = 524288;
 
 /// A member, from the configuration, which must be equal on all nodes, or from the log.
 struct member {

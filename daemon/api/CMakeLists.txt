@@ -8,13 +8,13 @@ pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt) # compares etcd's bcr
 
 # The generated code is compiled once, without this project's warnings.
 set(protos)
-foreach(proto auth kv rpc lock election health stored)
+foreach(proto auth kv rpc lock election health stored standby)
   set(generated ${CMAKE_CURRENT_BINARY_DIR}/proto/${proto}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/proto/${proto}.pb.h)
   add_custom_command(OUTPUT ${generated}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_CURRENT_BINARY_DIR}/proto
     COMMAND protobuf::protoc -I ${CMAKE_CURRENT_SOURCE_DIR}/etcd/proto --cpp_out=${CMAKE_CURRENT_BINARY_DIR}/proto ${proto}.proto
     DEPENDS etcd/proto/auth.proto etcd/proto/kv.proto etcd/proto/rpc.proto etcd/proto/lock.proto etcd/proto/election.proto etcd/proto/health.proto
-            etcd/proto/stored.proto
+            etcd/proto/stored.proto etcd/proto/standby.proto
     VERBATIM)
   list(APPEND protos ${generated})
 endforeach()

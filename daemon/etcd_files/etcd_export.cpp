@@ -91,6 +91,12 @@ class etcd_pairs {
     case kv::snapshot_section::settings:
       origin_.set_settings(s.body.data(), s.body.size());
       break;
+    case kv::snapshot_section::standby: { // the replicator sends staged parts again
+      const auto standby = kv::decode_snapshot_standby(s.body);
+      if (!standby) return standby.error();
+      if (standby->head.phase != kv::standby_phase::none) origin_.set_standby(s.body.data(), s.body.size());
+      break;
+    }
     case kv::snapshot_section::ledger:
     case kv::snapshot_section::packing:
     case kv::snapshot_section::session: // sessions and tokens end with their cluster

@@ -65,6 +65,16 @@ struct found_accounts {
   std::vector<std::string> locked_out;
   log_index users; ///< a user's identity is an index of the log
 
+  bool add(const bolt_reader::pair& p) {
+    if (p.bucket == "authRoles") return add_role(std::string(p.key), p.value);
+    if (p.bucket == "authUsers") return add_user(std::string(p.key), p.value);
+    const std::uint64_t number = from_big_endian(p.value);
+    if (p.bucket == "auth" && p.key == "authEnabled") status.enabled = number != 0;
+    if (p.bucket == "auth" && p.key == "authRevision")
+      status.revision = std::clamp<std::uint64_t>(number, 1, number_max / 2);
+    return true;
+  }
+
   bool add_role(const std::string& name, std::string_view bytes) {
     stored::Role r;
     if (!parse_stored(r, bytes) || name.size() > kv::auth_text_bytes_max) return false;
@@ -129,6 +139,7 @@ class importer {
     sort_versions();
     const kv::snapshot_header h = header();
     kv::store_builder builder({}, h, how);
+    if (!add_standby(builder)) return unusable(file_, "the state of its standby is invalid");
     accounts_.items.insert(accounts_.items.begin(), {accounts_.status});
     for (kv::account_item& i : accounts_.items)
       if (!builder.add(std::move(i))) return unusable(file_, "the users and roles are inconsistent, or too many");
@@ -162,8 +173,7 @@ class importer {
 
   bool understand(const bolt_reader::pair& p) {
     if (p.bucket == "key") return note_version(p);
-    if (p.bucket == "authRoles") return accounts_.add_role(std::string(p.key), p.value);
-    if (p.bucket == "authUsers") return accounts_.add_user(std::string(p.key), p.value);
+    if (p.bucket.starts_with("auth")) return accounts_.add(p);
     if (p.bucket == "quorumd") return parse_stored(origin_, p.value);
     if (p.bucket == "lease") {
       stored::Lease l;
@@ -172,9 +182,6 @@ class importer {
       leases_[lease.id] = lease;
     }
     const std::uint64_t number = from_big_endian(p.value);
-    if (p.bucket == "auth" && p.key == "authEnabled") accounts_.status.enabled = number != 0;
-    if (p.bucket == "auth" && p.key == "authRevision")
-      accounts_.status.revision = std::clamp<std::uint64_t>(number, 1, number_max / 2);
     if (p.bucket == "meta" && p.key.ends_with("CompactRev")) compacted_ = std::max(compacted_, number);
     if (p.bucket == "meta" && p.key == "consistent_index") index_ = number;
     if (p.bucket == "meta" && p.key == "storageVersion") is_since_3_6_ = !p.value.starts_with("3.5.");
@@ -214,7 +221,7 @@ class importer {
     h.applied = std::max(log_index(index_), accounts_.users.next());
     h.compacted = revision(compacted_);
     h.current = revision(std::max<std::uint64_t>({summary_.revision, compacted_, 1}));
-    h.level = has_marks_ ? kv::link_level : is_large_ ? kv::large_level : kv::auth_level;
+    h.level = has_marks_ || !origin_.standby().empty() ? kv::link_level : is_large_ ? kv::large_level : kv::auth_level;
     h.is_lenient = is_lenient_;
     // Older releases of etcd 3.4 and 3.5 drop the tombstones of the compacted revision.
     h.lacks_floor_deletions =
@@ -225,6 +232,14 @@ class importer {
     if (const auto settings = kv::decode_snapshot_settings(aligned); settings && kv::sound(*settings))
       h.settings = *settings;
     return h;
+  }
+
+  [[nodiscard]] bool add_standby(kv::store_builder& builder) const {
+    if (origin_.standby().empty()) return true;
+    const auto section = std::as_bytes(std::span(origin_.standby()));
+    const std::vector<std::byte> aligned(section.begin(), section.end());
+    auto standby = kv::decode_snapshot_standby(aligned);
+    return standby && builder.add(std::move(standby->head), {});
   }
 
   storage::result<void> add_first_version(kv::store_builder& builder) {
@@ -285,6 +300,22 @@ storage::result<etcd_origin> read_etcd_origin(storage::file& f) {
                      .keyspace = o.keyspace(),
                      .members = o.members(),
                      .directories = {o.directories().begin(), o.directories().end()}};
+}
+
+storage::result<std::vector<kv::account_item>> read_etcd_accounts(storage::file& f) {
+  if (const auto has_digest = check_digest(f); !has_digest) return has_digest.error();
+  found_accounts found;
+  const auto take = [&](const bolt_reader::pair& p) -> storage::result<void> {
+    if (p.key.empty() || found.add(p)) return {};
+    return unusable(f, "a user or role is invalid, or beyond quorumd's limits");
+  };
+  for (const char* bucket : {"auth", "authRoles", "authUsers"}) {
+    auto reader = bolt_reader::open(f);
+    if (!reader) return reader.error();
+    if (auto walked = reader->walk(take, bucket); !walked) return walked.error();
+  }
+  found.items.push_back({found.status});
+  return std::move(found.items);
 }
 
 storage::result<etcd_state> read_etcd_snapshot(storage::file& f, kv::restoration how,

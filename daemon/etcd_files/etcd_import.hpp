@@ -38,6 +38,9 @@ struct etcd_origin {
 /// Reads little of the file.
 [[nodiscard]] storage::result<etcd_origin> read_etcd_origin(storage::file& f);
 
+/// The roles and users in etcd's snapshot, and last their status. Blocking.
+[[nodiscard]] storage::result<std::vector<kv::account_item>> read_etcd_accounts(storage::file& f);
+
 /// Checks etcd's snapshot or database file, and builds a store from it. Besides the store, it holds the key and place
 /// of each version. Blocking.
 [[nodiscard]] storage::result<etcd_state> read_etcd_snapshot(storage::file& f, kv::restoration how,

@@ -2,6 +2,6 @@
 find_package(absl REQUIRED)
 quorumd_library(health
   SOURCES alarms.cpp assessment.cpp board.cpp catalog.cpp cluster_notes.cpp group_progress.cpp hotstuff_conditions.cpp
-          member_conditions.cpp raft_conditions.cpp route_notes.cpp rows.cpp
+          member_conditions.cpp raft_conditions.cpp route_notes.cpp rows.cpp standby_conditions.cpp
   USES quorumd_config quorumd_coro quorumd_kv quorumd_phrases quorumd_protocol quorumd_types)
 target_link_libraries(quorumd_health PRIVATE absl::strings absl::time)

@@ -19,6 +19,10 @@ constexpr kind for_monitors(code id, std::string_view name, std::string_view anc
   return {.id = id, .name = name, .anchor = anchor, .shown_to = audience::monitors};
 }
 
+constexpr kind of_standby(code id, std::string_view name) {
+  return {.id = id, .name = name, .anchor = "a-standby-lags-or-has-stopped", .shown_to = audience::operators};
+}
+
 constexpr kind unready(code id, std::string_view name, std::string_view anchor) {
   return {.id = id, .name = name, .anchor = anchor, .fails_readiness = true};
 }
@@ -63,6 +67,10 @@ constexpr std::array<kind, static_cast<std::size_t>(code::invalid_messages) + 1>
     for_monitors(code::link_cut_off, "link_cut_off", links_anchor),
     for_monitors(code::site_stopped, "site_stopped", links_anchor),
     for_monitors(code::site_silent, "site_silent", links_anchor),
+    of_standby(code::standby, "standby"),
+    of_standby(code::standby_lagging, "standby_lagging"),
+    of_standby(code::standby_differs, "standby_differs"),
+    of_standby(code::standby_source_restored, "standby_source_restored"),
     {code::no_quorum, "no_quorum", hotstuff_anchor},
     {code::writes_stalled, "writes_stalled", hotstuff_anchor},
     {code::not_serving, "not_serving", hotstuff_anchor},

@@ -62,6 +62,11 @@ enum class code : std::uint8_t {
   link_cut_off,
   site_stopped,
   site_silent,
+  // Standbys.
+  standby,
+  standby_lagging,
+  standby_differs,
+  standby_source_restored,
   // HotStuff.
   no_quorum,
   writes_stalled,

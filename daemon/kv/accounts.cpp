@@ -405,6 +405,11 @@ void accounts::end_tokens() {
   tokens_ = {};
 }
 
+void accounts::replace(accounts other) {
+  other.losses_ = losses_ + 1;
+  *this = std::move(other);
+}
+
 // --- hashes and snapshots ---
 
 void accounts::add(const account_item& i) {

@@ -151,6 +151,8 @@ class accounts {
   [[nodiscard]] result<void> restore(account_item i);
   /// A cluster that begins from a snapshot has users, and nobody logged in.
   void end_tokens();
+  /// Anybody may lose a right by it.
+  void replace(accounts other);
 
  private:
   using token = token_table::token;

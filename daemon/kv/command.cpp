@@ -41,6 +41,7 @@ bool is_members_own(const command& c) {
 }
 
 std::uint16_t needed_level(const command& c, const session_call& call, const caller& by) {
+  if (std::holds_alternative<standby_step>(c)) return standby_level;
   if (const auto* p = std::get_if<put>(&c); p != nullptr && sets_mark(*p)) return link_level;
   if (const auto* t = std::get_if<txn>(&c); t != nullptr && sets_mark(*t)) return link_level;
   if (is_large(c)) return large_level;

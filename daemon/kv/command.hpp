@@ -3,6 +3,7 @@
 #include "consensus/types/copy_prefix.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/auth_command.hpp"
+#include "daemon/kv/standby_command.hpp"
 #include "daemon/kv/timelines.hpp"
 
 #include <boost/container/small_vector.hpp>
@@ -259,7 +260,7 @@ struct lease_question {
 /// Everything that is replicated, and the questions, which only travel like commands.
 using command = std::variant<put, delete_range, txn, compact, configure, open_session, close_session, pass_time,
                              raise_level, grant_lease, revoke_lease, expire_lease, checkpoint_leases, lease_question,
-                             auth_command, auth_question>;
+                             auth_command, auth_question, standby_step, standby_question>;
 /// Whether only a member may propose the command, never a client.
 [[nodiscard]] bool is_members_own(const command& c);
 
@@ -274,8 +275,14 @@ inline constexpr std::uint16_t large_level = 7;
 inline constexpr std::uint16_t link_level = 8;
 /// The level from which on a cluster may have keyspaces besides `default`.
 inline constexpr std::uint16_t keyspace_level = 9;
+/// The level from which on a store may be a standby.
+inline constexpr std::uint16_t standby_level = 10;
 /// The highest level that this version knows.
-inline constexpr std::uint16_t level_max = keyspace_level;
+inline constexpr std::uint16_t level_max = standby_level;
+/// A level includes the lower ones, except that a cluster without keyspaces must not get their stricter rights.
+[[nodiscard]] constexpr bool includes_level(std::uint16_t level, std::uint16_t other) {
+  return level >= other && (level != standby_level || other != keyspace_level);
+}
 /// The key of a copy's mark is mark_keys and the copy's prefix.
 inline constexpr std::string_view mark_keys = "quorumd-link/mark/";
 inline constexpr std::size_t mark_bytes_max = 4096;

@@ -61,6 +61,8 @@ class judge {
            (q.what == auth_question::kind::role && user_.roles.contains(q.name));
   }
 
+  [[nodiscard]] bool allows(const standby_question&) const { return has(monitor_role); }
+
   [[nodiscard]] bool allows(const key_read& r) const { return reads(r.key, r.range_end); }
   [[nodiscard]] bool allows(action e) const {
     return e == action::see_cluster || (e == action::inspect && has(monitor_role)) ||
@@ -136,6 +138,7 @@ struct needed_admin_level {
   admin_level operator()(const txn& t) const { return only_reads(t) ? read : all; }
   admin_level operator()(const lease_question& q) const { return q.what == lease_question::kind::renew ? all : read; }
   admin_level operator()(const auth_question&) const { return read; }
+  admin_level operator()(const standby_question&) const { return read; }
   admin_level operator()(const configure&) const { return operate; }
   admin_level operator()(const compact&) const { return operate; }
 };
@@ -194,6 +197,7 @@ bool concerns_all_keyspaces(const any_request& what) {
   const auto* c = std::get_if<const command*>(&what);
   if (c == nullptr) return false;
   if (const auto* s = std::get_if<configure>(*c)) return s->quota_bytes.has_value();
+  if (std::holds_alternative<standby_step>(**c)) return true; // a standby gets the users of its source
   return std::holds_alternative<auth_command>(**c) && !is_members_own(**c);
 }
 

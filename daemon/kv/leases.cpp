@@ -134,6 +134,20 @@ void leases::checkpoint(const lease_checkpoint& c) {
   if (listener_ != nullptr) listener_->checkpointed(l);
 }
 
+void leases::set_ttl(lease_id id, std::int64_t ttl_s) {
+  lease_record& l = of(id).is;
+  changes(l);
+  hash_ -= hash_of_lease(l);
+  l.ttl_s = std::max(ttl_s, lease_ttl_least_s);
+  l.remaining_ms.reset();
+  hash_ += hash_of_lease(l);
+}
+
+void leases::void_checkpoints() {
+  for (const auto& [id, l] : all_)
+    if (l->is.remaining_ms) checkpoint({id, l->is.granted, std::nullopt});
+}
+
 result<void> leases::restore(const lease_record& l, log_index applied) {
   const bool sound = l.id && l.granted && l.granted <= applied && l.ttl_s >= lease_ttl_least_s &&
                      l.ttl_s <= lease_ttl_most_s && (!l.remaining_ms || *l.remaining_ms < ttl_ms(l));

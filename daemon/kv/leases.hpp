@@ -75,6 +75,10 @@ class leases {
   /// Ends a lease that has no keys left.
   void end(lease_id id);
   void checkpoint(const lease_checkpoint& c);
+  /// Gives an existing lease another time to live, and all of it. Only for a standby, whose leases nobody counts.
+  void set_ttl(lease_id id, std::int64_t ttl_s);
+  /// Gives all leases their full time.
+  void void_checkpoints();
   /// Adds a lease from a snapshot, which must have been granted at or below the index `applied`. Returns
   /// `snapshot_record` if the lease contradicts itself or others.
   [[nodiscard]] result<void> restore(const lease_record& l, log_index applied);

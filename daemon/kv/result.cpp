@@ -115,6 +115,9 @@ const char* describe(errc code) {
   case errc::mark_invalid:
     return "the prefix of a copy has 1 to 128 bytes, and overlaps neither another copy nor quorumd-link/. 'quorumd "
            "link status' lists the copies";
+  case errc::is_standby:
+    return "this keyspace is a standby, so it takes no writes and renews no leases. Use its source, which 'quorumd "
+           "standby status' names";
   }
   return "unknown";
 }

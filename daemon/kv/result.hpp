@@ -73,6 +73,7 @@ enum class errc : std::uint8_t {
   // Links.
   is_copy,      ///< the keys are a copy of another cluster's
   mark_invalid, ///< a mark's prefix is too long, or overlaps another copy or the keys of links
+  is_standby,   ///< the store is a standby, which only its source changes
 };
 
 /// The meaning of the code, in words.
@@ -232,7 +233,7 @@ struct auth_answer {
 struct reply {
   quorumd::revision revision; ///< the store's revision after the command
   std::variant<put_reply, delete_range_reply, txn_reply, compact_reply, configure_reply, open_session_reply, done_reply,
-               grant_lease_reply, lease_answer, log_in_reply, auth_answer>
+               grant_lease_reply, lease_answer, log_in_reply, auth_answer, standby_answer>
       body;
 };
 

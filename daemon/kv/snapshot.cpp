@@ -58,6 +58,7 @@ snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope, spared_meter* m
     , sessions_(s.sessions_.capture())
     , leases_(s.leases_, s.applied_)
     , accounts_(s.accounts_.capture())
+    , standby_(s.standby_)
     , spared_(meter) {
   QUORUMD_INVARIANT(!s.is_outline(), "an outline has no snapshot");
   store_.cursors_.push_back(this);
@@ -75,7 +76,12 @@ std::size_t snapshot_cursor::first_version(const record& r) const {
 void snapshot_cursor::spare_oldest(const record& r) {
   const version& v = r[0];
   if (done_ || v.mod > header_.current || first_version(r) != 0) return;
+  if (ignored_from_ && r.key() >= *ignored_from_) return;
   if (r.key() > key_ || (r.key() == key_ && v.mod > after_)) spared_.add(r.key(), v);
+}
+
+void snapshot_cursor::ignore_from(std::string_view key) {
+  if (!ignored_from_ || key < *ignored_from_) ignored_from_ = key;
 }
 
 struct snapshot_cursor::slice_state {
@@ -145,8 +151,8 @@ std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
   if (done_) return slice_;
   spared_.drop_below(key_);
   slice_state s{.bytes_max = bytes_max, .key = key_};
-  const key_tree::iterator end = store_.tree_.end();
-  key_tree::iterator held = store_.tree_.lower_bound(key_);
+  const key_tree::iterator end = ignored_from_ ? store_.tree_.lower_bound(*ignored_from_) : store_.tree_.end();
+  key_tree::iterator held = ignored_from_ && key_ >= *ignored_from_ ? end : store_.tree_.lower_bound(key_);
   for (auto spared = spared_.all().begin(); held != end || spared != spared_.all().end();) {
     const bool is_spared = spared != spared_.all().end() && (held == end || spared->first <= held->key());
     const record& r = is_spared ? *spared->second : *held;
@@ -209,9 +215,7 @@ bool store_builder::sound(const record_view& r) const {
   if (r.key.empty() || r.mod_revision.value() < 2 || r.mod_revision > header_.current) return false;
 
   if (r.tombstone()) return r.value.empty() && r.base.empty() && !r.create_revision && !r.lease;
-  if (r.create_revision.value() < 2 || r.create_revision > r.mod_revision) return false;
-  return (r.version == 1) == (r.create_revision == r.mod_revision) &&
-         r.version - 1 <= r.mod_revision - r.create_revision;
+  return are_sound_numbers(r.create_revision, r.mod_revision, r.version);
 }
 
 result<void> store_builder::add(session_record s) {
@@ -222,6 +226,18 @@ result<void> store_builder::add(account_item i) {
   return store_->accounts_.restore(std::move(i));
 }
 
+result<void> store_builder::add(standby_head h, std::span<const source_record> staged) {
+  standby_state& state = store_->standby_;
+  if (!state.is_supported() && staged.empty()) {
+    const bool hides_history = h.phase != standby_phase::copying || header_.compacted == header_.current;
+    state = standby_state(std::move(h));
+    return hides_history && last_ == nullptr ? result<void>() : error(errc::snapshot_record);
+  }
+  if (!state.may_stage(staged, header_.current)) return error(errc::snapshot_record);
+  state.stage(staged);
+  return {};
+}
+
 result<void> store_builder::add(const lease_record& l) {
   return store_->leases_.restore(l, header_.applied);
 }
@@ -229,6 +245,8 @@ result<void> store_builder::add(const lease_record& l) {
 result<void> store_builder::add(prepared_record p) {
   const record_view& r = p.view;
   if (!p.is_valid || !sound(r)) return error(errc::snapshot_record);
+  if (const standby_state& s = store_->standby_; s.is_copying() && (r.tombstone() || r.key >= s.head().copied_to))
+    return error(errc::snapshot_record);
   if (how_.as_of && r.mod_revision > how_.as_of) return {};
   const bool same_key = last_ != nullptr && last_->key() == r.key;
   if (same_key && r.mod_revision <= last_->newest().mod) return error(errc::snapshot_order);
@@ -303,6 +321,18 @@ result<void> store_builder::close_record() {
   return {};
 }
 
+/// A restored standby must not finish a promotion that the original may have finished too.
+void store_builder::restore_standby() {
+  standby_state& state = store_->standby_;
+  if (how_.as_of || how_.raise != 0) state.drop_staged();
+  if (how_.without_sessions) state.head_to_change().request = standby_request::none;
+  if (how_.without_standby && (!state.is_active() || (how_.raise != 0 && !state.is_copying()))) state = {};
+  if (state.is_copying() && how_.raise != 0) {
+    store_->compacted_ = store_->current_;
+    store_->history_from_ = store_->current_.next();
+  }
+}
+
 bool store_builder::finish_some(std::size_t count) {
   const key_tree& tree = store_->tree_;
   unindexed_ = store_->index_.fill(tree, unindexed_.value_or(tree.begin()), count);
@@ -340,6 +370,7 @@ result<std::unique_ptr<store>> store_builder::finish() {
   if (how_.raise != 0) // the skipped revisions share the time of the last real one
     store_->times_.begin(store_->times_.of(store_->current_).until_s, store_->current_, store_->compacted_);
   store_->current_ = store_->current_ + how_.raise;
+  restore_standby();
   return std::move(store_);
 }
 

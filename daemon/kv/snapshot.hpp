@@ -54,6 +54,11 @@ struct record_view {
   friend bool operator==(const record_view&, const record_view&) = default;
 };
 
+/// Whether a key can have a version with these numbers.
+[[nodiscard]] constexpr bool are_sound_numbers(revision create, revision mod, std::uint64_t version) {
+  return create.value() >= 2 && create <= mod && (version == 1) == (create == mod) && version - 1 <= mod - create;
+}
+
 /// The record's whole value, which is in `buffer` if it was packed. Empty if the delta is malformed.
 [[nodiscard]] std::optional<std::string_view> whole_value(const record_view& r, std::string& buffer);
 
@@ -84,6 +89,7 @@ class snapshot_cursor {
   [[nodiscard]] lease_capture& leases() { return leases_; }
   /// The users, roles, permissions and tokens then.
   [[nodiscard]] const std::vector<account_item>& accounts() const { return accounts_; }
+  [[nodiscard]] const standby_state& standby() const { return standby_; }
   /// Whether all records were yielded.
   [[nodiscard]] bool done() const { return done_; }
   /// The next records, ordered by key and then by revision: everything that can be read at the revisions from
@@ -98,11 +104,14 @@ class snapshot_cursor {
   [[nodiscard]] std::uint64_t spared_bytes() const { return spared_.bytes(); }
 
  private:
+  friend class standby_writer;
   friend class store;
   struct slice_state;
 
   /// The store calls this before it frees the record's oldest version.
   void spare_oldest(const record& r);
+  /// A standby calls this before it copies keys. They look older than the snapshot, and it has none from there on.
+  void ignore_from(std::string_view key);
   [[nodiscard]] bool yield(const record& r, slice_state& s);
   /// Adds the version to the slice, and returns the bytes for which it counts there.
   [[nodiscard]] std::size_t yield(const record& r, const version& v);
@@ -114,6 +123,8 @@ class snapshot_cursor {
   std::vector<std::shared_ptr<const session_record>> sessions_;
   lease_capture leases_;
   std::vector<account_item> accounts_;
+  const standby_state standby_;
+  std::optional<std::string> ignored_from_;
   std::string key_; ///< the next key to yield,
   revision after_;  ///< and only its versions above this revision
   bool done_ = false;
@@ -132,6 +143,8 @@ struct restoration {
   bool without_sessions = false;
   /// Do not compare the content hash, because an earlier version computed it in another way.
   bool other_hash = false;
+  /// Drop what a former standby has left. With `raise`, also make an ordinary store of a whole standby.
+  bool without_standby = false;
   /// Check everything, but build only an outline; see store::is_outline().
   bool outline = false;
 };
@@ -160,6 +173,8 @@ class store_builder {
   void add(const packing_savings& s) { savings_ = s; }
   [[nodiscard]] result<void> add(session_record s);
   [[nodiscard]] result<void> add(account_item i);
+  /// Once without records, and then once for each staged part.
+  [[nodiscard]] result<void> add(standby_head h, std::span<const source_record> staged);
   /// Add all leases before the first record.
   [[nodiscard]] result<void> add(const lease_record& l);
   /// Copies the record's bytes.
@@ -179,6 +194,7 @@ class store_builder {
   [[nodiscard]] version::owner version_of(prepared_record& p);
   void note_change(const version& v, std::uint64_t hash);
   [[nodiscard]] result<void> close_record();
+  void restore_standby();
 
   snapshot_header header_;
   restoration how_;

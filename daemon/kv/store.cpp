@@ -3,6 +3,7 @@
 #include "consensus/types/invariant.hpp"
 #include "daemon/kv/history.hpp"
 #include "daemon/kv/snapshot.hpp"
+#include "daemon/kv/standby_writer.hpp"
 #include "daemon/kv/store_walk.hpp"
 #include "daemon/kv/validate_command.hpp"
 
@@ -54,6 +55,10 @@ void store::begin(log_index index, const command& c, bool answered, const sessio
     outcome_ = ok.error();
     return;
   }
+  if (standby_.is_active() && is_refused_by_standby(c, by)) [[unlikely]] {
+    outcome_ = error(errc::is_standby);
+    return;
+  }
   state_.emplace();
   state_->at = current_;
   state_->floor = compacted_;
@@ -62,10 +67,17 @@ void store::begin(log_index index, const command& c, bool answered, const sessio
   state_->visits_max = txn_visits_max;
   std::visit(
       [this]<class Command>(const Command& each) {
-        if constexpr (std::is_same_v<Command, lease_question> || std::is_same_v<Command, auth_question>)
+        if constexpr (std::is_same_v<Command, lease_question> || std::is_same_v<Command, auth_question> ||
+                      std::is_same_v<Command, standby_question>) {
           outcome_ = error(errc::invalid_option); // questions are answered outside of the log
-        else
+        } else if constexpr (std::is_same_v<Command, standby_step>) {
+          running_.emplace(standby_writer::apply(*this, each));
+        } else if constexpr (std::is_same_v<Command, checkpoint_leases>) {
+          for (const lease_checkpoint& one : each.list) leases_.checkpoint(one);
+          outcome_ = reply{current_, done_reply{}};
+        } else {
           start(each);
+        }
       },
       c);
 }
@@ -202,7 +214,8 @@ void store::start(const pass_time& t) {
 }
 
 void store::start(const raise_level& r) {
-  level_ = std::max(level_, r.level);
+  if (r.level == standby_level) standby_.support();
+  level_ = std::max(level_, r.level == standby_level ? link_level : r.level); // see includes_level()
   outcome_ = reply{current_, done_reply{}};
 }
 
@@ -224,11 +237,6 @@ void store::start(const expire_lease& e) {
     running_.emplace(end_lease(e.id));
   else
     outcome_ = reply{current_, done_reply{}};
-}
-
-void store::start(const checkpoint_leases& c) {
-  for (const lease_checkpoint& one : c.list) leases_.checkpoint(one);
-  outcome_ = reply{current_, done_reply{}};
 }
 
 void store::start(const auth_command& c) {
@@ -530,7 +538,7 @@ std::uint64_t store::content_hash(std::uint64_t versions, std::uint64_t sessions
                             : level_ != 0 || sessions != 0 ? 8
                             : settings_                    ? 6
                                                            : 3;
-  return hash_of(std::span(parts).first(known));
+  return hash_of(std::span(parts).first(known)) + standby_.hash();
 }
 
 std::uint64_t store::keys_hash(revision at) const {

@@ -15,6 +15,7 @@
 #include "daemon/kv/record.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/sessions.hpp"
+#include "daemon/kv/standby_state.hpp"
 #include "daemon/kv/value_packer.hpp"
 #include "daemon/kv/work.hpp"
 
@@ -134,7 +135,7 @@ class store {
   /// The size of everything that can be read, including history. It is about the memory that it takes without packing.
   [[nodiscard]] std::uint64_t stored_bytes() const {
     return now_.bytes + now_.keys * record_overhead + now_.attached * attachment_overhead +
-           leases_.size() * lease_overhead + history_bytes();
+           leases_.size() * lease_overhead + history_bytes() + standby_.staged_bytes();
   }
   /// The part of stored_bytes() that only reads below current() can find.
   [[nodiscard]] std::uint64_t history_bytes() const { return left_behind().bytes - forgotten_sum_.bytes; }
@@ -171,7 +172,8 @@ class store {
                                                        std::uint64_t bytes_max = UINT64_MAX) const;
   /// Empty before the first configure command.
   [[nodiscard]] const std::optional<kv::settings>& settings() const { return settings_; }
-  /// The protocol level that every member supports; 0 before the first raise_level.
+  /// The protocol level that every member supports, up to keyspace_level; 0 before the first raise_level. See also
+  /// has_level().
   [[nodiscard]] std::uint16_t level() const { return level_; }
   /// Whether the data began in etcd or in a version before 0.6.0, whose clients may list members and renew leases
   /// without a user. It decides no command, and is in no hash.
@@ -196,6 +198,7 @@ class store {
   [[nodiscard]] const kv::sessions& sessions() const { return sessions_; }
   [[nodiscard]] const kv::leases& leases() const { return leases_; }
   [[nodiscard]] const kv::accounts& accounts() const { return accounts_; }
+  [[nodiscard]] const standby_state& standby() const { return standby_; }
   /// The copies that the store protects. Below link_level there are none, because earlier versions protect nothing.
   [[nodiscard]] const kv::copies* copies() const { return level_ >= link_level ? &copies_ : nullptr; }
   /// Whether the caller may do this now (decision.hpp). Only `default` reaches keyspace_level. From then on, any tenant
@@ -216,6 +219,7 @@ class store {
   friend class history;
   friend class reading;
   friend class snapshot_cursor;
+  friend class standby_writer;
   friend class store_builder;
   class walk;
   class page;
@@ -295,7 +299,6 @@ class store {
   void start(const grant_lease& g);
   void start(const revoke_lease& r);
   void start(const expire_lease& e);
-  void start(const checkpoint_leases& c);
   void start(const auth_command& c);
   [[nodiscard]] result<void> admit(const command& c, const caller& by);
   void note_token();
@@ -392,6 +395,7 @@ class store {
   kv::leases leases_;
   kv::accounts accounts_;
   kv::copies copies_;
+  standby_state standby_;
   kv::timelines timelines_;
   revision_times times_;
   totals now_;                  ///< at current_
@@ -411,6 +415,11 @@ class store {
   std::optional<sliced<result<reply>>> running_;
   std::optional<result<reply>> outcome_;
 };
+
+/// Whether the features of that level may be used.
+[[nodiscard]] inline bool has_level(const store& s, std::uint16_t level) {
+  return level == standby_level ? s.standby().is_supported() : s.level() >= level;
+}
 
 /// The approximate memory of everything that can be read.
 [[nodiscard]] inline std::uint64_t memory_bytes_of(const store& s) {

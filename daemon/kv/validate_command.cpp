@@ -82,7 +82,49 @@ class shape {
     return {};
   }
 
+  result<void> check(const standby_question&) { return {}; }
+  /// The store checks whether the step fits its state.
+  result<void> check(const standby_step& s) {
+    if (s.report && std::max({s.report->source.size(), s.report->trouble_text.size(), s.report->checkpoint.size()}) >
+                        report_text_bytes_max)
+      return error(errc::request_too_large);
+    if (s.records().size() > step_records_max) return error(errc::too_many_operations);
+    for (const source_record& r : s.records())
+      if (result<void> ok = check(put{.key = r.key, .value = r.value}); !ok) return ok;
+    if (const auto* l = std::get_if<steps::set_leases>(&s.what)) return check(*l);
+    const auto* a = std::get_if<steps::set_accounts>(&s.what);
+    return a != nullptr ? check(*a) : result<void>();
+  }
+
  private:
+  result<void> check(const steps::set_leases& s) {
+    if (s.leases.size() > step_leases_max) return error(errc::too_many_operations);
+    for (const source_lease& l : s.leases) {
+      if (!l.id) return error(errc::lease_not_found);
+      if (l.ttl_s > lease_ttl_most_s) return error(errc::ttl_too_large);
+    }
+    return {};
+  }
+  result<void> check(const steps::set_accounts& s) {
+    for (const auth_command& c : s.commands) {
+      const std::optional<std::size_t> bytes = creation_bytes(c);
+      if (!bytes) return error(errc::invalid_option);
+      if (result<void> ok = check(c); !ok) return ok;
+      if (result<void> ok = count(*bytes); !ok) return ok;
+    }
+    return {};
+  }
+  /// At least the encoded size. Nothing: the command does not build up accounts.
+  static std::optional<std::size_t> creation_bytes(const auth_command& c) {
+    constexpr std::size_t fixed_bytes = 96;
+    if (const auto* u = std::get_if<add_user>(&c.what)) return fixed_bytes + u->name.size() + u->password.size();
+    if (const auto* r = std::get_if<add_role>(&c.what)) return fixed_bytes + r->name.size();
+    if (const auto* g = std::get_if<grant_role>(&c.what)) return fixed_bytes + g->user.size() + g->role.size();
+    if (const auto* p = std::get_if<grant_permission>(&c.what))
+      return fixed_bytes + p->role.size() + p->what.key.size() + p->what.range_end.size();
+    return std::holds_alternative<enable_auth>(c.what) ? std::optional(fixed_bytes) : std::nullopt;
+  }
+
   /// Checks names and the like. The store knows which of them exist.
   template <class... Texts>
   static result<void> bounded(const Texts&... all) {

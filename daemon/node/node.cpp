@@ -31,7 +31,7 @@ storage::result<std::unique_ptr<node>> node::open(node_options o, environment s,
 
 recovery_options node::recovery() const {
   recovery_options o{.data_dir = options_.data_dir,
- .admin_socket = options_.admin_socket,
+                     .admin_socket = options_.admin_socket,
                      .joined = options_.joined,
                      .transport = options_.transport,
                      .wal = options_.wal,
@@ -54,7 +54,8 @@ storage::result<void> node::recover(const recovery_progress& progress, peer_repa
                             wire::feature_relayed_changes | wire::feature_delegated_snapshots | wire::feature_pieces |
                             wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_auth |
                             wire::feature_large_requests | wire::feature_timing | wire::feature_timetables |
-                            wire::feature_links | wire::feature_keyspaces | wire::feature_packed_snapshots;
+                            wire::feature_links | wire::feature_keyspaces | wire::feature_packed_snapshots |
+                            wire::feature_standby;
   options_.self.features &= ~options_.hidden_features;
 
   if (storage::has_member_key(outside_.files, options_.data_dir))

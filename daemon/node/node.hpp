@@ -28,7 +28,7 @@ class control_plane;
 struct node_options {
   std::string data_dir;
   std::string admin_socket{}; ///< relative to data_dir
-  wire::local_identity self; ///< the node sets incarnation and boot id; its members begin the cluster
+  wire::local_identity self;  ///< the node sets incarnation and boot id; its members begin the cluster
   /// For a node that joins a cluster: the members as the leader named them. Used when the directory is created.
   std::optional<introduction> joined;
   wire::transport_options transport;

@@ -45,8 +45,8 @@ inline constexpr std::size_t state_marks_max = 64;
 /// The level of the members' protocol. A feature may be used when all members support its level: 1 the first version, 2
 /// changes of members, 3 clients' sessions (kv::session_level), 4 leases (kv::lease_level), 5 maximum age of history
 /// (kv::age_level), 6 users and permissions (kv::auth_level), 7 large requests (kv::large_level), 8 links
-/// (kv::link_level), 9 keyspaces (kv::keyspace_level). Single features of a peer stream are negotiated in its handshake
-/// (handshake.hpp).
+/// (kv::link_level), 9 keyspaces (kv::keyspace_level), 10 standbys (kv::standby_level). Single features of a peer
+/// stream are negotiated in its handshake (handshake.hpp).
 inline constexpr std::uint16_t protocol_level = kv::level_max;
 
 /// A further Raft group, as one member's replica knows it.

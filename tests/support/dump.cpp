@@ -207,6 +207,32 @@ class out {
     return std::visit([this](const auto& what) -> out& { return *this << what; }, c.what);
   }
   out& operator<<(const kv::auth_question& q) { return *this << "auth_question" << q.what << q.name; }
+  out& operator<<(const kv::source_record& r) {
+    return *this << r.key << r.value << r.create << r.mod << r.version << r.lease;
+  }
+  out& operator<<(const kv::source_lease& l) { return *this << l.id << l.ttl_s; }
+  out& operator<<(const kv::standby_report& r) {
+    return *this << r.source << r.source_revision << r.as_of_ms << r.reported_ms << r.verified << r.trouble
+                 << r.trouble_text << r.checkpoint;
+  }
+  out& operator<<(const kv::standby_step& s) {
+    *this << "standby_step" << s.what.index() << s.after.has_value() << s.after.value_or(0) << s.records();
+    if (s.report) *this << *s.report;
+    if (const auto* b = std::get_if<kv::steps::begin_copy>(&s.what)) *this << b->at;
+    if (const auto* c = std::get_if<kv::steps::copy_keys>(&s.what)) *this << c->is_last;
+    if (const auto* r = std::get_if<kv::steps::replay>(&s.what)) *this << r->through;
+    if (const auto* c = std::get_if<kv::steps::compact>(&s.what)) *this << c->to;
+    if (const auto* l = std::get_if<kv::steps::set_leases>(&s.what)) *this << l->leases;
+    if (const auto* a = std::get_if<kv::steps::set_accounts>(&s.what)) *this << a->commands;
+    if (const auto* o = std::get_if<kv::steps::open>(&s.what)) *this << o->is_forced << o->raise;
+    const auto* r = std::get_if<kv::steps::request>(&s.what);
+    return r == nullptr ? *this : *this << r->to << r->from.has_value() << r->from.value_or(kv::standby_request::none);
+  }
+  out& operator<<(const kv::standby_question&) { return *this << "standby_question"; }
+  out& operator<<(const kv::standby_answer& a) {
+    return *this << "standby_answer" << a.outcome << a.compacted << a.keys << a.head->phase << a.head->request
+                 << a.head->sequence << a.head->copied_to << a.head->copied_keys << a.head->report;
+  }
   out& operator<<(const kv::log_in_reply& r) { return *this << "log_in_reply" << r.at << r.token; }
   out& operator<<(const kv::auth_answer& a) {
     return *this << "auth_answer" << a.enabled << a.revision << a.names << a.permissions;

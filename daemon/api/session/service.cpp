@@ -93,8 +93,11 @@ void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, con
   if (!is_good(id, c, call, who) || !admission_.admit(id)) return;
   const auto* t = std::get_if<kv::txn>(&c);
   const bool about_auth = std::holds_alternative<kv::auth_question>(c);
-  if ((t != nullptr && kv::only_reads(*t)) || about_auth) {
-    read_transaction(id, slot, until, by, c, call).about_auth = about_auth;
+  const bool about_standby = std::holds_alternative<kv::standby_question>(c);
+  if ((t != nullptr && kv::only_reads(*t)) || about_auth || about_standby) {
+    node::read_request& read = read_transaction(id, slot, until, by, c, call);
+    read.about_auth = about_auth;
+    read.about_standby = about_standby;
     return;
   }
   proposal command = kv::encode_command(arena_, c, call, who);

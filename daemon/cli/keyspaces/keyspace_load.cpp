@@ -91,6 +91,11 @@ result<std::unique_ptr<kv::store>> store_to_load(const invocation& in) {
   const std::string has = "keyspace create: " + (*input)->path() + " has ";
   if (read->names.size() > 1 && !in.has("from-keyspace"))
     return usage(has + "the keyspaces " + some_keyspaces(read->names) + ". Choose one with --from-keyspace NAME");
+  if (read->store && read->store->standby().is_copying())
+    return usage(has + "a standby that was still copying its source");
+  if (read->store && read->store->standby().is_active())
+    return usage(has + "a standby, whose source may have later revisions. Add --bump-revision 1000000000 "
+                       "--mark-compacted to load it as a keyspace that takes writes");
   if (read->store) return std::move(read->store);
   if (read->names.size() == 1)
     return usage(has + "only one complete keyspace, and does not call it " + shown(choice.name) +

@@ -1,8 +1,10 @@
 #include "daemon/kv/codec/command_codec.hpp"
 #include "consensus/types/little_endian.hpp"
+#include "consensus/types/overloaded.hpp"
 #include "daemon/kv/codec/schema.hpp"
 #include "daemon/kv/validate_command.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <string>
@@ -42,7 +44,9 @@ void check_version(std::uint16_t version) {
 
 std::uint16_t needed_version(const command& c, const session_call& call, const caller& by) {
   const std::uint16_t level = needed_level(c, call, by);
-  if (const auto* r = std::get_if<raise_level>(&c); r != nullptr && r->level >= keyspace_level) return 8;
+  const auto* const raised = std::get_if<raise_level>(&c);
+  if (level >= standby_level || (raised != nullptr && raised->level >= standby_level)) return 9;
+  if (raised != nullptr && raised->level >= keyspace_level) return 8;
   if (level >= link_level) return 7;
   if (level >= large_level) return 6;
   return level >= auth_level ? 5 : level >= age_level ? 4 : level >= lease_level ? 3 : level >= session_level ? 2 : 1;
@@ -55,6 +59,15 @@ bool within(revision r) {
 bool within(const range_request& r) {
   return within(r.revision) && within(r.min_mod_revision) && within(r.max_mod_revision) &&
          within(r.min_create_revision) && within(r.max_create_revision);
+}
+
+bool within(const standby_step& s) {
+  const auto is_within = overloaded{
+      [](const steps::begin_copy& b) { return within(b.at); }, [](const steps::replay& r) { return within(r.through); },
+      [](const steps::compact& c) { return within(c.to); }, [](const auto&) { return true; }};
+  return std::visit(is_within, s.what) &&
+         (!s.report || (within(s.report->source_revision) && within(s.report->verified))) &&
+         std::ranges::all_of(s.records(), [](const source_record& r) { return within(r.create) && within(r.mod); });
 }
 
 /// Subtracts the transaction's items from `left`, as the decoder does. `depth` is its nesting.
@@ -81,6 +94,7 @@ result<void> check_encodable(const command& c, const session_call& call, const c
   if (by.name.size() > auth_text_bytes_max) return error(errc::request_too_large);
   const auto* k = std::get_if<compact>(&c);
   if (k != nullptr && !within(k->revision)) return error(errc::future_revision);
+  if (const auto* s = std::get_if<standby_step>(&c); s != nullptr && !within(*s)) return error(errc::future_revision);
   const txn* const t = std::get_if<txn>(&c);
   if (t == nullptr) return {}; // only its keys and values can be large, and validate() limits them
   std::size_t left = txn_items_max;

@@ -20,8 +20,8 @@ namespace quorumd::kv {
 /// The version of the commands' meaning. Raise it with every change of what a command does, because a node that ignored
 /// the change would apply the command wrongly. Each command carries the lowest version that covers everything it uses.
 /// 2: sessions, and commands that only leaders propose; 3: leases; 4: maximum age of history; 5: users; 6: large
-/// requests; 7: marks of copies; 8: the level of keyspaces.
-inline constexpr std::uint16_t command_version = 8;
+/// requests; 7: marks of copies; 8: the level of keyspaces; 9: standbys.
+inline constexpr std::uint16_t command_version = 9;
 
 /// Maximum depth of nested transactions.
 inline constexpr std::size_t txn_depth_max = 8;

@@ -284,6 +284,10 @@ command read_command(schema::Command::Reader from) {
     return codec::read(from.getAuthCommand());
   case schema::Command::AUTH_QUESTION:
     return codec::read(from.getAuthQuestion());
+  case schema::Command::STANDBY_STEP:
+    return codec::read(from.getStandbyStep());
+  case schema::Command::STANDBY_QUESTION:
+    return standby_question{};
   }
   refuse(codec_errc::unknown_kind, "a command is of an unknown kind");
 }
@@ -360,6 +364,8 @@ std::size_t words_behind(const command& c, const session_call& call, const calle
     return context + struct_words<schema::AuthCommand> + words_behind(*a);
   if (const auto* q = std::get_if<auth_question>(&c))
     return context + struct_words<schema::AuthQuestion> + words_behind(*q);
+  if (const auto* s = std::get_if<standby_step>(&c))
+    return context + struct_words<schema::StandbyStep> + words_behind(*s);
   return context;
 }
 
@@ -384,6 +390,8 @@ void fill(schema::Command::Builder to, const command& c, const session_call& cal
   if (const auto* q = std::get_if<lease_question>(&c)) fill_question(to.initLeaseQuestion(), *q);
   if (const auto* a = std::get_if<auth_command>(&c)) fill(to.initAuthCommand(), *a);
   if (const auto* q = std::get_if<auth_question>(&c)) fill(to.initAuthQuestion(), *q);
+  if (const auto* s = std::get_if<standby_step>(&c)) fill(to.initStandbyStep(), *s);
+  if (std::holds_alternative<standby_question>(c)) to.setStandbyQuestion();
   if (call || by) fill_context(to.initContext(), call, by);
 }
 

@@ -205,7 +205,7 @@ range_reply read(schema::RangeReply::Reader from) {
 }
 
 error read(schema::StoreError::Reader from) {
-  const errc last = errc::mark_invalid;
+  const errc last = errc::is_standby;
   const std::uint8_t code = from.getCode();
   const bool travels =
       code != 0 && code <= static_cast<std::uint8_t>(last) && code != static_cast<std::uint8_t>(errc::sorted_too_large);
@@ -231,6 +231,7 @@ std::size_t words_behind(const result<reply>& r) {
   if (const auto* l = std::get_if<log_in_reply>(&body))
     return struct_words<schema::LogInReply> + text_words(l->token.size());
   if (const auto* a = std::get_if<auth_answer>(&body)) return struct_words<schema::AuthAnswer> + words_behind(*a);
+  if (const auto* s = std::get_if<standby_answer>(&body)) return struct_words<schema::StandbyAnswer> + words_behind(*s);
   return 0;
 }
 
@@ -252,6 +253,7 @@ void fill(schema::Outcome::Builder to, const result<reply>& r) {
   if (const auto* l = std::get_if<lease_answer>(&reply.body)) fill_lease(to.initLease(), *l);
   if (const auto* l = std::get_if<log_in_reply>(&reply.body)) fill_log_in(to.initLogIn(), *l);
   if (const auto* a = std::get_if<auth_answer>(&reply.body)) fill(to.initAuth(), *a);
+  if (const auto* s = std::get_if<standby_answer>(&reply.body)) fill(to.initStandby(), *s);
 }
 
 result<reply> read(schema::Outcome::Reader from) {
@@ -290,6 +292,9 @@ result<reply> read(schema::Outcome::Reader from) {
     return r;
   case schema::Outcome::AUTH:
     r.body = read(from.getAuth());
+    return r;
+  case schema::Outcome::STANDBY:
+    r.body = read(from.getStandby());
     return r;
   case schema::Outcome::ERROR:
     return read(from.getError());

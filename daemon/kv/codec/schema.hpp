@@ -42,6 +42,21 @@ void fill(schema::AuthQuestion::Builder to, const auth_question& q);
 void fill(schema::AuthAnswer::Builder to, const auth_answer& a);
 [[nodiscard]] auth_answer read(schema::AuthAnswer::Reader from);
 
+// Standbys (standby_schema.cpp).
+[[nodiscard]] std::size_t words_behind(const standby_step& s);
+void fill(schema::StandbyStep::Builder to, const standby_step& s);
+[[nodiscard]] standby_step read(schema::StandbyStep::Reader from);
+[[nodiscard]] std::size_t words_behind(const standby_head& h);
+void fill(schema::StandbyHead::Builder to, const standby_head& h);
+[[nodiscard]] standby_head read(schema::StandbyHead::Reader from);
+[[nodiscard]] std::size_t words_behind(const standby_answer& a);
+void fill(schema::StandbyAnswer::Builder to, const standby_answer& a);
+[[nodiscard]] standby_answer read(schema::StandbyAnswer::Reader from);
+/// The words of the whole list.
+[[nodiscard]] std::size_t records_words(std::span<const source_record> records);
+void fill_records(capnp::List<schema::KeyValue>::Builder to, std::span<const source_record> records);
+[[nodiscard]] std::vector<source_record> read_source_records(capnp::List<schema::KeyValue>::Reader from);
+
 /// The encoded value of a lease's remaining time if none is recorded.
 inline constexpr std::uint64_t all_remains = std::numeric_limits<std::uint64_t>::max();
 [[nodiscard]] inline std::optional<std::uint64_t> lease_remaining(std::uint64_t ms) {

@@ -287,7 +287,7 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
     const bool state = kind == static_cast<std::uint16_t>(snapshot_section::state);
     const bool settings = kind == static_cast<std::uint16_t>(snapshot_section::settings);
     if (kind < static_cast<std::uint16_t>(snapshot_section::state) ||
-        kind > static_cast<std::uint16_t>(snapshot_section::packed_records) || version < snapshot_section_version ||
+        kind > static_cast<std::uint16_t>(snapshot_section::standby) || version < snapshot_section_version ||
         version > (settings ? snapshot_settings_version
                    : state  ? snapshot_state_version
                             : snapshot_section_version))
@@ -356,7 +356,7 @@ decoded<settings> decode_snapshot_settings(std::span<const std::byte> body) {
 decoded<snapshot_header> decode_snapshot_header(std::span<const std::byte> body) {
   using root = schema::SnapshotHeaderWithTimelines;
   return decode_segment<root>(body, nesting_max, [](root::Reader from) {
-    require(from.getLevel() <= level_max, codec_errc::unknown_kind, "the state has features of a later version");
+    require(from.getLevel() <= keyspace_level, codec_errc::unknown_kind, "the state has features of a later version");
     return snapshot_header{.applied = number<log_index>(from.getApplied()),
                            .current = number<revision>(from.getCurrent()),
                            .compacted = number<revision>(from.getCompacted()),
@@ -451,6 +451,24 @@ decoded<std::vector<account_item>> decode_snapshot_accounts(std::span<const std:
     items.reserve(list.size());
     for (const schema::SnapshotAccount::Reader i : list) items.push_back(read_account(i));
     return items;
+  });
+}
+
+void encode_snapshot_standby(byte_buffer& out, const snapshot_standby& s) {
+  using root = schema::SnapshotStandby;
+  const std::size_t words =
+      root_words<root> + struct_words<schema::StandbyHead> + words_behind(s.head) + records_words(s.staged);
+  append_message<root>(out, snapshot_section::standby, words, [&](root::Builder to) {
+    if (s.staged.empty())
+      fill(to.initHead(), s.head);
+    else
+      fill_records(to.initStaged(static_cast<unsigned>(s.staged.size())), s.staged);
+  });
+}
+
+decoded<snapshot_standby> decode_snapshot_standby(std::span<const std::byte> body) {
+  return decode_segment<schema::SnapshotStandby>(body, nesting_max, [](schema::SnapshotStandby::Reader from) {
+    return snapshot_standby{read(from.getHead()), read_source_records(from.getStaged())};
   });
 }
 

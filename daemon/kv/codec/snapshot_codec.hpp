@@ -27,6 +27,7 @@ enum class snapshot_section : std::uint16_t {
   keyspace = 9,        ///< the following sections are that keyspace's, from `state` on and without `members`
   packing = 10,        ///< after the state, if values stay packed: the store's savings, two numbers i64
   packed_records = 11, ///< like `records`, with the bases that they need. Only after `packing`
+  standby = 12,        ///< from standby_level on, before the records: one message, and one for each staged part
 };
 /// Versions of sections. Raise them with every change of their content.
 inline constexpr std::uint16_t snapshot_section_version = 1;
@@ -47,6 +48,12 @@ struct snapshot_keyspace {
   std::uint64_t index_offset = 0; ///< its store counts each entry by so much more than the log
 };
 
+/// The content of a section `standby`. The first one has the head, and each further one has a staged part.
+struct snapshot_standby {
+  standby_head head{};
+  std::vector<source_record> staged{};
+};
+
 /// Append a section to the buffer.
 void encode_snapshot_section(wire::byte_buffer& out, snapshot_section kind, std::span<const std::byte> body);
 /// Includes the settings, in a section after the header.
@@ -60,6 +67,7 @@ void encode_snapshot_records(wire::byte_buffer& out, std::span<const record_view
 void encode_snapshot_session(wire::byte_buffer& out, const session_record& s);
 void encode_snapshot_leases(wire::byte_buffer& out, std::span<const lease_record> leases);
 void encode_snapshot_accounts(wire::byte_buffer& out, std::span<const account_item> items);
+void encode_snapshot_standby(wire::byte_buffer& out, const snapshot_standby& s);
 
 /// Removes the first section from the rest of a block, which must be 8-byte aligned and not empty. `unknown_kind`: a
 /// later version wrote it.
@@ -73,6 +81,8 @@ void encode_snapshot_accounts(wire::byte_buffer& out, std::span<const account_it
 [[nodiscard]] wire::decoded<session_record> decode_snapshot_session(std::span<const std::byte> body);
 [[nodiscard]] wire::decoded<std::vector<lease_record>> decode_snapshot_leases(std::span<const std::byte> body);
 [[nodiscard]] wire::decoded<std::vector<account_item>> decode_snapshot_accounts(std::span<const std::byte> body);
+/// The views are valid as long as the body.
+[[nodiscard]] wire::decoded<snapshot_standby> decode_snapshot_standby(std::span<const std::byte> body);
 /// Replaces `out`. The views are valid as long as the body.
 [[nodiscard]] wire::decoded<void> decode_snapshot_records(std::span<const std::byte> body,
                                                           std::vector<record_view>& out);

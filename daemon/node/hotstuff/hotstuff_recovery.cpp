@@ -106,7 +106,8 @@ storage::result<void> hotstuff_recovery::open_directory() {
                                    .node_name = self.name,
                                    .beginning = ledger::encode(charter_.charter)};
   if (auto fits = check_charter(expected); !fits) return fits;
-  auto directory = storage::data_directory::open(seams_.files, options_.data_dir, expected, seams_.entropy, {}, options_.admin_socket);
+  auto directory = storage::data_directory::open(seams_.files, options_.data_dir, expected, seams_.entropy, {},
+                                                 options_.admin_socket);
   if (!directory) return directory.error();
   out_.directory = std::move(*directory);
   self.incarnation = out_.directory->identity().incarnation;

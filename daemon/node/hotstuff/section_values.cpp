@@ -134,6 +134,7 @@ class value_writer {
   void one(const kv::done_reply&) { put("done"); }
   void one(const kv::log_in_reply&) { is_possible_ = false; }
   void one(const kv::auth_answer&) { is_possible_ = false; }
+  void one(const kv::standby_answer&) { is_possible_ = false; }
 
   hotstuff::byte_writer& to_;
   const std::uint16_t kind_;

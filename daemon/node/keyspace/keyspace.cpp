@@ -117,7 +117,7 @@ void keyspace::retry_reads() {
 
 void keyspace::serve(coro::duration budget) {
   const coro::time_point began = now();
-  if (memory_.heap().is_short()) reads_.release_compacted();
+  if (memory_.heap().is_short() || store().standby().is_copying()) reads_.release_compacted();
   history_.retain_recent(began, watches_.count(began) != 0);
   unfinished_ = history_.free_some(budget / compaction_share);
   if (!watches_.serve(context_.loop, context_.leader.missed(began), budget / watches_share)) unfinished_ = true;

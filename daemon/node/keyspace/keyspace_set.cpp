@@ -1,5 +1,6 @@
 #include "daemon/node/keyspace/keyspace_set.hpp"
 #include "daemon/health/member_conditions.hpp"
+#include "daemon/health/standby_conditions.hpp"
 #include "daemon/node/keyspace/upkeep/feature_reports.hpp"
 #include <algorithm>
 
@@ -154,9 +155,30 @@ void keyspace_set::report_full_tenants() {
   post_full_tenants(conditions(), group_, count, std::move(names));
 }
 
+/// Likewise. A lag grows without any entry.
+void keyspace_set::report_standbys() {
+  constexpr std::size_t reported_max = 8;
+  if (!root_.store().standby().is_supported() || queues_.applied() == standbys_sought_at_) return;
+  if (root_.now() < next_standby_report_) return;
+  next_standby_report_ = root_.now() + std::chrono::microseconds(200) * table_.all().size();
+  const std::uint64_t now_ms = root_.calendar().earliest_ms;
+  std::vector<health::condition> all;
+  const auto add = [&](const std::string& name, const keyspace& k) {
+    if (k.store().standby().is_active())
+      all.push_back(health::condition_of_standby(name, k.store().standby().head(), now_ms));
+  };
+  add(std::string(client::default_keyspace), root_);
+  for (const auto& [name, t] : table_.all()) add(name, t->the_keyspace());
+  standbys_sought_at_ = all.empty() ? queues_.applied() : log_index();
+  std::ranges::stable_sort(all, {}, &health::condition::how);
+  all.resize(std::min(all.size(), reported_max));
+  conditions().post("standbys " + std::to_string(group_.value()), std::move(all));
+}
+
 void keyspace_set::maintain() {
   maintain_memory();
   report_full_tenants();
+  report_standbys();
   table_.maintain();
   settings_.maintain();
   const term leads_in = context_.log.serving_term();

@@ -142,6 +142,7 @@ class keyspace_set final : public state_machine {
   [[nodiscard]] keyspace* keyspace_for(kv::keyspace_id id, const reply_to& to);
   void maintain_memory();
   void report_full_tenants();
+  void report_standbys();
   void follow_standing();
   [[nodiscard]] keyspace_options with_one_counter(keyspace_options o);
 
@@ -165,6 +166,8 @@ class keyspace_set final : public state_machine {
   const group_id group_;
   log_index tenants_judged_at_; ///< only entries fill a tenant, or make room in it
   coro::time_point next_judgement_;
+  coro::time_point next_standby_report_;
+  log_index standbys_sought_at_; ///< if there was none: only an entry makes one
 };
 
 } // namespace quorumd::node

@@ -176,6 +176,8 @@ bool applier::begin_command(const entry& e) {
 bool applier::changes_rights(const kv::command& c) const {
   if (const auto* time = std::get_if<kv::pass_time>(&c))
     return store().accounts().ends_tokens_at(store().sessions().now_ms() + time->ms);
+  if (const auto* step = std::get_if<kv::standby_step>(&c))
+    return std::holds_alternative<kv::steps::set_accounts>(step->what);
   return std::holds_alternative<kv::auth_command>(c) && !kv::is_members_own(c);
 }
 

@@ -67,6 +67,19 @@ struct describer {
     return act("role revoke", {c.role, c.key, c.range_end});
   }
 
+  audit_record operator()(const kv::standby_question&) const { return act("standby status"); }
+  /// Only the steps that the log records have an object.
+  audit_record operator()(const kv::standby_step& s) const {
+    const auto* const asked = std::get_if<kv::steps::request>(&s.what);
+    if (asked != nullptr && asked->to == kv::standby_request::promote) return act("standby promote", {"request"});
+    if (asked != nullptr && asked->to == kv::standby_request::abort) return act("standby promote", {"abort"});
+    if (const auto* o = std::get_if<kv::steps::open>(&s.what))
+      return act("standby promote", {o->raise != 0 ? "force" : "open"});
+    if (std::holds_alternative<kv::steps::fence>(s.what)) return act("standby promote", {"fence"});
+    if (std::holds_alternative<kv::steps::begin_copy>(s.what)) return act("standby run", {"copy"});
+    return act("standby run", {std::holds_alternative<kv::steps::set_accounts>(s.what) ? "users" : ""});
+  }
+
   audit_record operator()(kv::action e) const {
     switch (e) {
     case kv::action::inspect:
@@ -117,6 +130,7 @@ void add_deleted_ranges(audit_record& record, const Request& request, const Repl
 
 bool is_audited(const kv::command& c) {
   if (const auto* s = std::get_if<kv::configure>(&c)) return !s->initial && !describer()(*s).object.empty();
+  if (const auto* s = std::get_if<kv::standby_step>(&c)) return !describer()(*s).object.empty();
   return std::holds_alternative<kv::auth_command>(c) && !kv::is_members_own(c);
 }
 

@@ -145,9 +145,9 @@ TEST_CASE("a command of a later version is refused") {
   };
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.kind(), 99); }) == "a command is of an unknown kind");
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.version(), command_version + 1); }) ==
-        "a command has version 9, and this quorumd knows 1 to 8");
+        "a command has version 10, and this quorumd knows 1 to 9");
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.version(), 0); }) ==
-        "a command has version 0, and this quorumd knows 1 to 8");
+        "a command has version 0, and this quorumd knows 1 to 9");
   const auto of_session = [](std::size_t word, std::uint64_t value) {
     stored_put put({.session = session_id(7), .sequence = 3});
     store_le<std::uint64_t>(put.at(11 + word), value); // the context is the last part

@@ -1,4 +1,5 @@
 #include "daemon/health/assessment.hpp"
+#include "daemon/health/standby_conditions.hpp"
 #include "daemon/node/keyspace/upkeep/feature_reports.hpp"
 #include "daemon/replication/link/marks/link_conditions.hpp"
 #include "tests/daemon/health/sound_cluster.hpp"
@@ -26,6 +27,7 @@ struct evidence {
                             .sites = {{.name = "s1", .version = "1", .mode = client::link_mode::good}}};
   client::log_request archiver{.reader = 1};
   std::uint64_t full_tenants = 0;
+  std::optional<kv::standby_report> standby_report;
 
   client::hotstuff_report& hotstuff() {
     client::hotstuff_report& h = rows[0].hotstuff.emplace();
@@ -36,6 +38,9 @@ struct evidence {
 
   [[nodiscard]] std::vector<condition> assess_with(board& b) const {
     b.post("links", link::conditions_of(links));
+    std::vector<condition> standbys;
+    if (standby_report) standbys.push_back(condition_of_standby("blue", {.report = *standby_report}, 1'000'000));
+    b.post("standbys", standbys);
     node::post_archiver(b, archiver, {});
     node::post_full_tenants(b, group_id(1), full_tenants, std::vector<std::string>(full_tenants, "t"));
     std::vector<client::status_row> all = rows;
@@ -92,6 +97,11 @@ const std::map<code, std::function<void(evidence&)>>& causes() {
       {link_cut_off, [](evidence& e) { e.links.rows[0].mode = client::link_mode::cut_off; }},
       {site_stopped, [](evidence& e) { e.links.sites[0].is_stopped = true; }},
       {site_silent, [](evidence& e) { e.links.sites[0] = {.name = "s1"}; }},
+      {standby, [](evidence& e) { e.standby_report.emplace(); }},
+      {standby_lagging, [](evidence& e) { e.standby_report = {.as_of_ms = 1, .reported_ms = 1}; }},
+      {standby_differs, [](evidence& e) { e.standby_report = {.trouble = kv::standby_trouble::differs}; }},
+      {standby_source_restored,
+       [](evidence& e) { e.standby_report = {.trouble = kv::standby_trouble::source_restored}; }},
       {no_quorum, [](evidence& e) { e.hotstuff().seats[2].connected = false; }},
       {writes_stalled, [](evidence& e) { e.hotstuff().stalled_ms = 9000; }},
       {not_serving, [](evidence& e) { e.hotstuff() = {.seats = {}, .waits = "this member fetches a snapshot"}; }},

@@ -1,5 +1,6 @@
 #include "tests/daemon/kv/text.hpp"
 
+#include <array>
 #include <variant>
 #include <vector>
 
@@ -33,6 +34,10 @@ struct printer {
   }
   std::string operator()(const lease_answer&) const { return "an answer about leases"; }
   std::string operator()(const log_in_reply& r) const { return "logged in at " + std::to_string(r.at.value()); }
+  std::string operator()(const standby_answer& a) const {
+    constexpr std::array outcomes{"applied", "outdated", "misplaced", "differs", "lacks a lease"};
+    return outcomes.at(static_cast<std::size_t>(a.outcome));
+  }
   std::string operator()(const auth_answer&) const { return "an answer about users"; }
   std::string operator()(const configure_reply& r) const {
     return "settings " + std::to_string(r.now.keep_revisions) + " " + std::to_string(r.now.history_bytes_max) + " " +

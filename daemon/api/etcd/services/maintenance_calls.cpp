@@ -69,8 +69,16 @@ pb::AlarmType type_of(const cluster_admin::alarm& a) {
   return a.why == cluster_admin::alarm::cause::no_space ? pb::NOSPACE : pb::CORRUPT;
 }
 
-void report_status(const cluster_admin& admin, const group_reply& reply) {
+void fill_history(pb::HistoryAnswer& to, const kv::store& s, kv::history_point asked) {
+  const kv::ancestry found = s.timelines().trace(asked, s.current());
+  to.set_has_point(found.is == kv::ancestry::verdict::own);
+  to.set_timeline(found.present.value());
+  to.set_is_standby(s.standby().is_active());
+}
+
+void report_status(const cluster_admin& admin, const group_reply& reply, std::optional<kv::history_point> asked) {
   auto r = response_for<pb::StatusResponse>(reply);
+  if (asked) fill_history(*r.mutable_quorumd_history(), reply.node().the_keyspace().store(), *asked);
   const client::status_row row = admin.own_status();
   r.set_version(reply.options().etcd.version);
   r.set_dbsize(static_cast<std::int64_t>(emulated_etcd::db_size(row.store_bytes)));
@@ -163,7 +171,12 @@ void serve_maintenance(const call_request& r) {
   const service::access a = access_of(r);
   switch (r.head().what) {
   case method::status:
-    return answer_in_group(r, a, report_status);
+    return r.parse<pb::StatusRequest>([&](const auto& m) {
+      std::optional<kv::history_point> asked;
+      if (m.has_quorumd_history())
+        asked = {kv::timeline_id(m.quorumd_history().timeline()), revision(m.quorumd_history().revision())};
+      answer_in_group(r, a, [asked](const auto& admin, const auto& reply) { report_status(admin, reply, asked); });
+    });
   case method::alarm:
     return r.parse<pb::AlarmRequest>([&](const auto& m) {
       const bool lists = m.action() == pb::AlarmRequest::GET;

@@ -147,6 +147,59 @@ struct AuthQuestion {
   name @1 :Text;
 }
 
+struct StandbyReport {
+  source @0 :Data;
+  sourceRevision @1 :UInt64;
+  asOfMs @2 :UInt64;
+  reportedMs @3 :UInt64;
+  verified @4 :UInt64;
+  trouble @5 :UInt8;  # 0 none, 1 not promoted, 2 differs, 3 source restored
+  troubleText @6 :Data;
+  checkpoint @7 :Data;
+}
+
+struct StandbyHead {
+  phase @0 :UInt8;    # 0 none, 1 copying, 2 following
+  request @1 :UInt8;  # 0 none, 1 promote, 2 abort
+  sequence @2 :UInt64;
+  copiedTo @3 :Data;
+  copiedKeys @4 :UInt32;
+  report @5 :StandbyReport;
+}
+
+struct StandbyStep {
+  after @0 :UInt64 = 0xffffffffffffffff;  # the default: at any sequence
+  report @1 :StandbyReport;               # null: the last one stays
+  records @2 :List(KeyValue);             # for copyKeys, replay and stage
+  union {
+    note @3 :Void;
+    beginCopy @4 :UInt64;
+    copyKeys @5 :Bool;  # they are the last ones
+    replay @6 :UInt64;  # through this revision
+    stage @7 :Void;
+    commit @8 :Void;
+    compact @9 :UInt64;
+    setLeases @10 :List(GrantLease);
+    setAccounts @11 :List(AuthCommand);
+    fence @12 :Void;
+    open :group {
+      isForced @13 :Bool;
+      raise @14 :UInt64;
+    }
+    request :group {
+      to @15 :UInt8;
+      from @16 :UInt8 = 0xff;  # the default: in place of any
+    }
+  }
+}
+
+struct StandbyAnswer {
+  outcome @0 :UInt8;  # 0 applied, 1 outdated, 2 misplaced, 3 differs, 4 lacks a lease
+  head @1 :StandbyHead;
+  compacted @2 :UInt64;
+  keys @3 :UInt64;
+}
+
 struct Command {
   union {
     put @0 :Put;
@@ -165,6 +218,8 @@ struct Command {
     leaseQuestion @15 :LeaseQuestion;               # never in the log
     authCommand @16 :AuthCommand;
     authQuestion @17 :AuthQuestion;                 # never in the log
+    standbyStep @19 :StandbyStep;
+    standbyQuestion @20 :Void;  # never in the log
   }
   version @4 :UInt16;    # in the log: the lowest version of commands in which everything here is known; a client's is 0
   context @5 :Context;   # null: none
@@ -267,5 +322,6 @@ struct Outcome {
     lease @10 :LeaseAnswer;
     logIn @11 :LogInReply;
     auth @12 :AuthAnswer;
+    standby @13 :StandbyAnswer;
   }
 }

@@ -105,6 +105,12 @@ struct SnapshotLeases {
   leases @0 :List(SnapshotLease);
 }
 
+# The first one has the head, and each further one has a staged part.
+struct SnapshotStandby {
+  head @0 :Shared.StandbyHead;
+  staged @1 :List(Shared.KeyValue);
+}
+
 struct SnapshotRecord {
   key @0 :Data;
   value @1 :Data;

@@ -41,6 +41,14 @@ bool may_grow(const kv::txn& t) {
   return all.other_puts || all.marks > (all.deletions ? 1U : 0U);
 }
 
+/// A full standby must still follow deletions and compactions, report, and open.
+bool may_grow(const kv::standby_step& s) {
+  if (const auto* l = std::get_if<kv::steps::set_leases>(&s.what))
+    return std::ranges::any_of(l->leases, [](const kv::source_lease& one) { return one.ttl_s > 0; });
+  return std::holds_alternative<kv::steps::stage>(s.what) ||
+         !std::ranges::all_of(s.records(), &kv::source_record::deletion);
+}
+
 bool answers_much(const std::vector<kv::operation>& list);
 
 struct much {
@@ -120,11 +128,16 @@ std::size_t unreserved_bytes(const reply_to& to, const kv::result<kv::reply>& r)
 
 bool may_grow(const kv::command& c) {
   if (const auto* t = std::get_if<kv::txn>(&c)) return may_grow(*t);
+  if (const auto* s = std::get_if<kv::standby_step>(&c)) return may_grow(*s);
   return std::holds_alternative<kv::put>(c) || std::holds_alternative<kv::grant_lease>(c);
 }
 
 put_counts count_puts(const kv::command& c) {
   if (const auto* p = std::get_if<kv::put>(&c)) return {.keep_values = p->ignore_value};
+  if (const auto* s = std::get_if<kv::standby_step>(&c)) {
+    const auto* const l = std::get_if<kv::steps::set_leases>(&s->what);
+    return {.all = static_cast<std::uint32_t>(l != nullptr ? l->leases.size() : s->records().size())};
+  }
   const auto* t = std::get_if<kv::txn>(&c);
   if (t == nullptr) return {};
   txn_changes all;

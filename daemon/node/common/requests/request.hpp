@@ -197,6 +197,8 @@ struct read_request {
   bool question = false;                ///< `transaction` is a lease_question
   bool answers = true;                  ///< false: its answer is small, and needs no room
   bool about_auth = false;              ///< `transaction` is an auth_question
+  bool about_standby = false;           ///< `transaction` is a standby_question
+  bool may_be_stale = false;            ///< for read_path: its client asked for `stale`, which the path may undo
   credentials_ref by{};                 ///< the caller
   kv::keyspace_id keyspace{};
   /// Set if `transaction` is a command that was applied without its reads, with this outcome (kv/split_answer.hpp).

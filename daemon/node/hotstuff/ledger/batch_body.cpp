@@ -143,6 +143,8 @@ std::string_view why_not_offered(const kv::command& c) {
       return "a HotStuff cluster does not offer changes of settings: approve a charter with them";
     else if constexpr (is_one_of<T, kv::auth_command, kv::auth_question>)
       return "a HotStuff cluster does not offer users and roles: each member admits its clients by their certificates";
+    else if constexpr (is_one_of<T, kv::standby_step, kv::standby_question>)
+      return "a HotStuff cluster does not offer standbys: no single member may decide about all keys";
     else
       return "a HotStuff cluster takes no member's word about time or levels";
   };

@@ -49,9 +49,14 @@ void lease_keeper::lead() {
   stop_leading();
   leads_ = true;
   changed_ = true; // questions that came a moment too early have an answer now
-  adopting_ = lease_id();
+  if (counts_time()) adopting_ = lease_id();
+  if (store_ != nullptr) standby_steps_ = store_->standby().head().sequence;
   led_since_ = clock_.now();
   round_due_ = led_since_ + checkpoint_pause({});
+}
+
+void lease_keeper::follow_standby() {
+  if (leads_ && store_ != nullptr && standby_steps_ != store_->standby().head().sequence) lead();
 }
 
 void lease_keeper::stop_leading() {
@@ -96,7 +101,7 @@ void lease_keeper::restart(const kv::lease_record& l, time_left& t) {
 
 /// A longer time is always safe, so this needs neither a quorum nor a current state.
 void lease_keeper::prolong(lease_id id) {
-  if (!leads_ || store_ == nullptr) return;
+  if (!counts_time()) return;
   if (const auto l = store_->leases().find(id)) restart(*l, time_of(*l));
 }
 
@@ -129,7 +134,7 @@ void lease_keeper::look_at(lease_id id, time_left& t) {
 }
 
 void lease_keeper::granted(const kv::lease_record& l) {
-  if (leads_) restart(l, time_of(l));
+  if (counts_time()) restart(l, time_of(l));
 }
 
 void lease_keeper::ended(lease_id id, log_index) {
@@ -263,10 +268,12 @@ std::optional<kv::result<kv::reply>> lease_keeper::answer(const kv::lease_questi
   const kv::command asked = q;
   if (const auto allowed = store_->allows(by, &asked); !allowed) return allowed.error();
   if (q.what == kv::lease_question::kind::list) return list_leases(*store_, q, by);
+  const bool is_standby = store_->standby().is_active();
+  if (is_standby && q.what == kv::lease_question::kind::renew) return kv::error(kv::errc::is_standby);
   const auto l = store_->leases().find(q.id);
   if (!l) return kv::reply{.revision = store_->current(), .body = kv::lease_answer{.id = q.id, .ttl_s = -1}};
   if (q.what == kv::lease_question::kind::renew) return renew(*l);
-  return tell_time(*l, q);
+  return is_standby ? tell_lease(*store_, *l, q, l->ttl_s) : tell_time(*l, q);
 }
 
 std::optional<kv::result<kv::reply>> lease_keeper::renew(const kv::lease_record& l) {

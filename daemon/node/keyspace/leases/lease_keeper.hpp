@@ -22,7 +22,7 @@ namespace quorumd::node {
 /// memory. A new leader gives each lease its full time again, or the time that remained at the lease's last checkpoint.
 /// It checkpoints these inherited leases until they are renewed, so they end however often leaders change.
 /// No lease ends early, because a leader renews a lease with a checkpoint only after the log has voided the checkpoint.
-/// Belongs to the group's loop.
+/// The time of a standby's leases stands still. Belongs to the group's loop.
 class lease_keeper final : private kv::lease_listener {
  public:
   struct options {
@@ -47,6 +47,8 @@ class lease_keeper final : private kv::lease_listener {
   void lead();
   void stop_leading();
   [[nodiscard]] bool leads() const { return leads_; }
+  /// As leader: starts all times anew if the store has become a standby, or has ceased to be one.
+  void follow_standby();
 
   /// After lead(): starts the time of so many more leases at most. Whether all have theirs.
   [[nodiscard]] bool adopt(std::size_t visits_max);
@@ -95,6 +97,7 @@ class lease_keeper final : private kv::lease_listener {
   void ended(lease_id id, log_index granted) override;
   void checkpointed(const kv::lease_record& l) override;
 
+  [[nodiscard]] bool counts_time() const { return leads_ && store_ != nullptr && !store_->standby().is_active(); }
   time_left& time_of(const kv::lease_record& l);
   void restart(const kv::lease_record& l, time_left& t);
   void prolong(lease_id id);
@@ -109,6 +112,7 @@ class lease_keeper final : private kv::lease_listener {
   kv::store* store_ = nullptr;
   bool leads_ = false;
   bool changed_ = false;
+  std::uint64_t standby_steps_ = 0;                ///< kv::standby_head::sequence at the last lead()
   absl::flat_hash_map<lease_id, time_left> times_; ///< empty unless it leads
   absl::btree_set<std::pair<coro::time_point, lease_id>> looks_;
   std::optional<lease_id> adopting_; ///< leases after this one

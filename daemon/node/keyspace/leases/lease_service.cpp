@@ -84,6 +84,7 @@ void lease_service::answer(read_request& question) {
 std::vector<read_request> lease_service::follow(bool leads) {
   if (leads && !keeper_.leads()) keeper_.lead();
   if (!leads && keeper_.leads()) keeper_.stop_leading();
+  keeper_.follow_standby();
   if (!keeper_.changed() && leads) return {};
   return std::exchange(waiting_, {});
 }

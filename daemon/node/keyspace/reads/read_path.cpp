@@ -2,6 +2,7 @@
 
 #include "daemon/kv/reading.hpp"
 #include "daemon/kv/split_answer.hpp"
+#include "daemon/kv/standby_writer.hpp"
 #include "daemon/node/keyspace/reads/later_pages.hpp"
 
 #include <algorithm>
@@ -26,6 +27,19 @@ void hide_savings(kv::range_reply& found) {
   auto rows = std::make_shared<std::vector<kv::folder_usage>>(*found.usage);
   for (kv::folder_usage& row : *rows) row.saved_bytes = 0;
   found.usage = std::move(rows);
+}
+
+/// Why a standby does not serve the read; null if it does. It cannot tell whether its source has later revisions.
+const char* objection_of_standby(const kv::standby_state& s, const read_request& r) {
+  if (!s.is_active() || !r.needs_data || r.under_way) return nullptr;
+  // Health checks and backups ask so for a barrier. The answer has no key and no count.
+  if (r.transaction.empty() && r.range.range_end.empty() && r.range.count_only && r.range.skip_count) return nullptr;
+  if (s.is_copying())
+    return "this keyspace is a standby that is still copying its source. See 'quorumd standby status'";
+  const bool describes = r.range.kind == kv::range_kind::usage || r.range.kind == kv::range_kind::versions;
+  if (r.may_be_stale || r.range.revision || describes) return nullptr;
+  return "this keyspace is a standby, which may lag behind its source. Use the source, or ask for a serializable read "
+         "(--stale)";
 }
 
 /// Whether a reply of that size must wait. A reply that can continue in pages never does.
@@ -56,6 +70,7 @@ read_path::read_path(const keyspace_context& c, const cluster_view& cluster, acc
     , ready_(c.sinks) {}
 
 void read_path::add(read_request r, coro::boot_point now) {
+  r.may_be_stale = r.stale || r.outcome;
   if (r.outcome) r.stale = r.outcome->revision <= context_.state.store().current(); // a follower may lag
   if (r.stale && context_.state.applied() < recovered_)
     queue_.wait_for(recovered_, std::move(r));
@@ -119,6 +134,17 @@ read_server::slice read_path::serve(read_request& r) {
     return {};
   }
   kv::store& store = context_.state.store();
+  if (r.about_standby) {
+    const kv::command question = kv::standby_question();
+    if (const auto denied = accounts_.objection_to(r, &question)) return refuse(r, *denied);
+    context_.sinks.wrote(r.to, kv::describe_standby(store));
+    context_.stages.read_served(r);
+    return {};
+  }
+  if (const char* const why = objection_of_standby(store.standby(), r)) {
+    context_.sinks.failed(r.to, request_errc::refused, why);
+    return {};
+  }
   if (!r.under_way && r.transaction.empty() && r.range.range_end.empty()) { // one key
     context_.loop.worked(1);
     if (const auto denied = accounts_.objection_to(r, nullptr)) return refuse(r, *denied);

@@ -7,13 +7,23 @@
 #include <variant>
 
 namespace quorumd::node {
+namespace {
+
+bool turns_auth_off(const kv::command& c) {
+  if (const auto* a = std::get_if<kv::auth_command>(&c)) return std::holds_alternative<kv::disable_auth>(a->what);
+  const auto* const step = std::get_if<kv::standby_step>(&c);
+  const auto* const set = step != nullptr ? std::get_if<kv::steps::set_accounts>(&step->what) : nullptr;
+  const auto enables = [](const kv::auth_command& a) { return std::holds_alternative<kv::enable_auth>(a.what); };
+  return set != nullptr && std::ranges::none_of(set->commands, enables);
+}
+
+} // namespace
 
 /// The operator decides about the quota, and about strangers.
 const char* tenant_log::objection_to(const kv::command& c) const {
   if (const auto* s = std::get_if<kv::configure>(&c); s != nullptr && s->quota_bytes)
     return "only 'quorumd keyspace update NAME --quota …' changes the quota of a keyspace";
-  const auto* a = std::get_if<kv::auth_command>(&c);
-  if (a != nullptr && std::holds_alternative<kv::disable_auth>(a->what) && !settings_.open)
+  if (!settings_.open && turns_auth_off(c))
     return "this keyspace is not open, so its authentication stays on. Run 'quorumd keyspace update NAME --open' first";
   return nullptr;
 }

@@ -67,7 +67,8 @@ bool part_reader::read_on(kv::store& parts) {
   constexpr std::size_t slice_keys = 2048;
   if (is_whole_) return builder_.finish_some(slice_keys);
   const auto outline = check_.finish();
-  is_whole_ = outline && outline->store->applied() <= loaded_index_max;
+  // A member of an earlier version cannot read the state of a standby, and all must judge the parts alike.
+  is_whole_ = outline && outline->store->applied() <= loaded_index_max && !outline->store->standby().is_supported();
   next_ = 0;
   return is_whole_;
 }

@@ -10,7 +10,8 @@ constexpr std::uint64_t meeting_ticks = 200; // that a new leader waits for the 
 
 /// The feature that members need for the level, and its name.
 std::pair<std::uint64_t, const char*> feature_of(std::uint16_t level) {
-  static_assert(kv::level_max == kv::keyspace_level, "a new level needs a row here, and a feature of its own");
+  static_assert(kv::level_max == kv::standby_level, "a new level needs a row here, and a feature of its own");
+  if (level >= kv::standby_level) return {wire::feature_standby, "standbys"};
   if (level >= kv::keyspace_level) return {wire::feature_keyspaces, "keyspaces"};
   if (level >= kv::link_level) return {wire::feature_links, "links"};
   if (level >= kv::large_level) return {wire::feature_large_requests, "requests above 1.5 MiB or 128 operations"};
@@ -28,6 +29,7 @@ std::string must_upgrade(const std::string& member, const char* feature) {
 std::uint64_t common_features(const kv::store& s) {
   // Each version has the features of the earlier ones, and those have the lower bits.
   const auto up_to = [](std::uint64_t newest) { return 2 * newest - 1; };
+  if (s.standby().is_supported()) return up_to(wire::feature_standby);
   if (!s.is_lenient()) return up_to(wire::feature_keyspaces); // 0.6.0 or a later version founded the cluster
   return s.level() == 0 ? 0 : up_to(feature_of(s.level()).first);
 }
@@ -58,11 +60,11 @@ std::string feature_levels::why_not_at_leader(std::uint16_t level) const {
 }
 
 bool feature_levels::is_settled() const {
-  return is_known() && (proposed_in_ != context_.soft.term || proposed_ <= context_.state.store().level());
+  return is_known() && (proposed_in_ != context_.soft.term || kv::has_level(context_.state.store(), proposed_));
 }
 
 std::string feature_levels::raise(std::uint16_t level, std::uint64_t tick) {
-  const bool proposed = proposed_in_ == context_.soft.term && proposed_ >= level;
+  const bool proposed = proposed_in_ == context_.soft.term && kv::includes_level(proposed_, level);
   if (proposed || !is_known()) return {};
   const objection why = context_.options.checks_features ? objection_to(level) : objection();
   if (why.unmet && tick - led_since_ < meeting_ticks) return {}; // it may be about to connect

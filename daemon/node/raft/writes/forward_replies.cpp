@@ -4,6 +4,7 @@
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -14,6 +15,7 @@ std::optional<write_request> forwarded_write(wire::forward_request m, const repl
   if (!command || !kv::validate(command->what, kv::widest_limits) || !kv::validate(command->call)) return std::nullopt;
   const kv::keyspace_id keyspace = kv::keyspace_of(std::as_const(m.command).payload());
   const bool answers = answers_much(command->what);
+  const std::uint16_t level = kv::needed_level(command->what, command->call);
   return write_request{.to = to,
                        .deadline = now + m.remaining,
                        .command = std::move(m.command),
@@ -22,7 +24,7 @@ std::optional<write_request> forwarded_write(wire::forward_request m, const repl
                        .answers = answers,
                        .bulk = m.bulk,
                        .question = std::holds_alternative<kv::lease_question>(command->what),
-                       .level = keyspace ? kv::keyspace_level : kv::needed_level(command->what, command->call),
+                       .level = keyspace ? std::max(kv::keyspace_level, level) : level,
                        .keyspace = keyspace};
 }
 

@@ -226,7 +226,8 @@ void write_path::refuse_growth() {
 
 /// A leader enables the features that a write needs before it takes it. False: the write waits for that, or has failed.
 bool write_path::has_its_level(write_request& r) {
-  if (r.level == 0 || (context_.leads() ? context_.state.store().level() >= r.level : levels_.leader_supports(r.level)))
+  if (r.level == 0 ||
+      (context_.leads() ? kv::has_level(context_.state.store(), r.level) : levels_.leader_supports(r.level)))
     return true;
   const std::string why =
       context_.leads() ? levels_.raise(r.level, context_.clock.ticks()) : levels_.why_not_at_leader(r.level);

@@ -102,7 +102,8 @@ storage::result<void> node_recovery::open_directory() {
   // The number of a member that was added does not follow from its name.
   if (found && found->beginning_term && found->node_name == expected.node_name)
     out_.self.id = expected.node = found->node;
-  auto directory = storage::data_directory::open(seams_.files, options_.data_dir, expected, seams_.entropy, {}, options_.admin_socket);
+  auto directory = storage::data_directory::open(seams_.files, options_.data_dir, expected, seams_.entropy, {},
+                                                 options_.admin_socket);
   if (!directory) return directory.error();
   out_.directory = std::move(*directory);
   const storage::identity& mine = out_.directory->identity();

@@ -24,7 +24,8 @@ storage::result<saved_keyspace> read_keyspace(storage::file_system& files, const
       if (i.record.state == client::keyspace_state::ready)
         offer(i.record.name, std::ranges::lower_bound(s.tenants, i.id, {}, &applier::tenant_store::id)->store);
   };
-  const kv::restoration how{.as_of = {}, .raise = std::min(choice.raise, number_max), .without_sessions = true};
+  const kv::restoration how{
+      .as_of = {}, .raise = std::min(choice.raise, number_max), .without_sessions = true, .without_standby = true};
   if (auto read = each_group(files, path, how, visit); !read) return read.error();
   std::ranges::sort(found.names);
   if (!found.store) return found;

@@ -107,6 +107,12 @@ storage::result<void> state_builder::take(const kv::snapshot_section_view& secti
       if (const auto added = store_->add(std::move(i)); !added) return damaged(path_, added.error().message());
     return {};
   }
+  case kv::snapshot_section::standby: {
+    auto standby = kv::decode_snapshot_standby(section.body);
+    if (!standby) return damaged(path_, standby.error().what());
+    const auto added = store_->add(std::move(standby->head), standby->staged);
+    return added ? storage::result<void>() : damaged(path_, added.error().message());
+  }
   case kv::snapshot_section::ledger:
     if (ledger_ == nullptr)
       return storage::error(
@@ -138,6 +144,7 @@ kv::restoration state_builder::restoration_now() const {
   return {.as_of = {},
           .raise = is_catalog ? 0 : how_.raise,
           .without_sessions = how_.without_sessions,
+          .without_standby = how_.without_standby,
           .outline = how_.outline && !is_catalog};
 }
 

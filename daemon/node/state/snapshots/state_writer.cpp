@@ -58,10 +58,15 @@ void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
     kv::encode_snapshot_header(out, header());
     if (cursor_.savings()) kv::encode_snapshot_packing(out, *cursor_.savings());
     if (!head_.id) kv::encode_snapshot_section(out, kv::snapshot_section::members, members_);
+    if (cursor_.standby().is_supported()) kv::encode_snapshot_standby(out, {.head = cursor_.standby().head()});
     return;
   }
   if (has_leases()) return next_leases(out, bytes_max);
   if (has_accounts()) return next_accounts(out, bytes_max);
+  if (const auto& parts = cursor_.standby().staged(); next_staged_ != parts.size()) {
+    visits_ = parts[next_staged_]->records().size();
+    return kv::encode_snapshot_standby(out, {.staged = parts[next_staged_++]->records()});
+  }
   const auto& sessions = cursor_.sessions();
   if (next_session_ != sessions.size()) {
     visits_ = 0;

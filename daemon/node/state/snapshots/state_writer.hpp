@@ -45,6 +45,7 @@ class state_blocks {
   bool begun_ = false;
   bool told_leases_ = false; ///< see has_leases()
   std::size_t next_account_ = 0;
+  std::size_t next_staged_ = 0;
   std::size_t next_session_ = 0;
   std::size_t visits_ = 0;
 };
