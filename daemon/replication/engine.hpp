@@ -27,14 +27,14 @@ enum class oversized : std::uint8_t {
   write,  ///< the revision is a batch of its own, which the driver splits
 };
 
-/// Keeps a copy of a source, for mirrors and links. It decides each step and does no I/O, so its driver may block or
-/// be a coroutine. Each batch takes the copy to a state that the source really had. `Time` is a reading of the
-/// driver's clock.
-template <class Time>
+/// Keeps a copy of a source, for mirrors, links and standbys. It decides each step and does no I/O, so its driver may
+/// block or be a coroutine. Each batch takes the copy to a state that the source really had. `Time` is a reading of the
+/// driver's clock. `Changes` holds those of one or more revisions, and has size(), bytes() and add() as a delta has.
+template <class Time, class Changes = delta>
 class engine {
  public:
   struct batch {
-    delta changes;
+    Changes changes;
     revision at;               ///< the copy shows this revision of the source afterwards
     std::optional<Time> as_of; ///< the copy has every write from before this time. Nothing: the last time stays
   };
@@ -67,13 +67,13 @@ class engine {
   void request_resync() { needs_resync_ = true; }
   [[nodiscard]] bool needs_resync() const { return needs_resync_; }
   /// The changes that are still unwritten take the copy to that revision.
-  void resynced(delta rest, revision at) {
+  void resynced(Changes rest, revision at) {
     staged_ = std::move(rest);
     position_ = at;
   }
 
   /// The driver adds a watch's events here. They wait until received() covers their revision.
-  [[nodiscard]] delta& changes_of(revision r) { return pending_[r]; }
+  [[nodiscard]] Changes& changes_of(revision r) { return pending_[r]; }
   /// The watch has sent all events up to that revision. Progress alone causes no write: a checkpoint raises the
   /// target's revision, so two opposite copies would never rest.
   void received(revision through) { received_ = through; }
@@ -141,9 +141,9 @@ class engine {
   bool needs_resync_ = false;
   revision position_;
 
-  std::map<revision, delta> pending_;
+  std::map<revision, Changes> pending_;
   revision received_;
-  delta staged_;
+  Changes staged_;
   std::size_t gathered_ = 0; ///< revisions in staged_
 
   std::map<revision, Time> sightings_;

@@ -35,6 +35,7 @@ class History:
         self.mirrors, self.leases, self.backups = [], [], {}
         self.may_refuse = False  # a mirror without --overwrite has a reason to
         self.has_strangers = False  # the target may use a lease id of the source
+        self.has_timelines = kinds[0] == AS_ETCD
         self.verdicts = 0
 
     def play(self, length):
@@ -82,7 +83,9 @@ class History:
     # Operators.
 
     def compact(self):
-        client = self.dice.choice([self.source, self.source, self.target]).client()
+        cluster = self.dice.choice([self.source, self.source, self.target])
+        self.may_refuse |= cluster is self.source and not self.has_timelines
+        client = cluster.client()
         try:
             client.compact(client.revision())
         except grpc.RpcError as why:

@@ -93,6 +93,31 @@ class Equal(MirrorTest):
                 self.assert_equal_sides(source, target)
             self.doCleanups()
 
+    def test_after_a_compaction_only_a_timeline_tells_a_deleted_key_from_a_lost_one(self):
+        for kind, is_restored in ((ETCD, True), (AS_ETCD, True), (AS_ETCD, False)):
+            with self.subTest(kind=kind, is_restored=is_restored):
+                source, target = self.pair(kind, AS_ETCD)
+                source.client().write(put(b"first"))
+                back_up(source)
+                source.client().write(put(b"only"))
+                first = self.started(source, target)
+                caught_up(source, target)
+                first.kill()
+                first.wait()
+                if is_restored:
+                    restore(source)
+                a = source.client()
+                a.write(delete(b"only"), put(b"later"))
+                a.write(put(b"later"))
+                a.compact(a.write(put(b"later")))
+                if is_restored:
+                    self.refuses(mirror(source, target), 2, "the source lacks the copy's key only")
+                    self.assertIn(b"only", target.client().pairs())
+                else:
+                    switch(source, target)
+                    self.assert_equal_sides(source, target)
+            self.doCleanups()
+
     def test_a_restored_target_catches_up(self):
         source, target = self.pair()
         running = self.started(source, target)

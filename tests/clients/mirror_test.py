@@ -106,9 +106,9 @@ class Mirror(MirrorTest):
         a, b = source.client(), target.client()
         a.fill(10_000)
 
-        def follow():
+        def follow(*options):
             """Returns the notes of a mirror that catches up."""
-            running = self.started(source, target)
+            running = self.started(source, target, *options)
             caught_up(source, target)
             notes = next(line for line in running.stderr if "is whole" in line)
             running.kill()
@@ -117,11 +117,12 @@ class Mirror(MirrorTest):
         follow()
         a.compact(a.write(delete(b"k/0000005")))  # etcd's watch would leave this deletion out
         self.assertEqual(status(source, target)["lag_revisions"], 1)
-        self.assertIn("whole after 1 changes", follow())
+        self.refuses(mirror(source, target), 2, "the source lacks the copy's key k/0000005")
+        self.assertIn("whole after 1 changes", follow("--overwrite"))
         old, before = a.pairs(), b.revision()
         a.fill(9000, value=b"new")
         a.compact(a.write(delete(b"k/0009500", b"l")))
-        run(mirror(source, target, "--until-equal"))
+        run(mirror(source, target, "--until-equal", "--overwrite"))
         self.assertTrue(b.pairs() == a.pairs())
         between = [mark for revision, _, mark, _ in states(b) if revision > before and mark[0] == b"copying"]
         self.assertEqual(len(between), 2)

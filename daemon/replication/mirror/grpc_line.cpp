@@ -3,9 +3,8 @@
 #include "coro/event.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
-
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_future.hpp>
+#include "daemon/protocol/keyspaces.hpp"
+#include "daemon/replication/mirror/blocking.hpp"
 
 #include <nghttp2/nghttp2.h>
 
@@ -18,11 +17,6 @@ namespace {
 
 using api::etcd::message_length;
 using api::etcd::prefix_bytes;
-
-template <class T>
-T finish_on(coro::loop& l, coro::task<T> t) {
-  return boost::asio::co_spawn(l.get_executor(), std::move(t), boost::asio::use_future).get();
-}
 
 coro::task<void> set_after(coro::task<void> t, coro::event* e) {
   co_await std::move(t);
@@ -57,11 +51,14 @@ std::string grpc_line::call::take_message() {
   return std::string(rest.substr(prefix_bytes, message_length(rest)));
 }
 
-grpc_line::grpc_line(coro::loop& l, coro::network& n, const coro::endpoint& to, bool tls, coro::duration timeout)
-    : loop_(l)
+grpc_line::grpc_line(const side& s, const coro::endpoint& to)
+    : loop_(s.loop)
     , authority_(coro::to_string(to))
-    , tls_(tls) {
-  auto dialed = finish_on(l, n.connect(l, to, timeout));
+    , tls_(s.tls)
+    , message_bytes_max_(s.message_bytes_max)
+    , greeting_(client::greeting_for_keyspace(s.keyspace))
+    , unwritten_(std::as_bytes(std::span(greeting_))) {
+  auto dialed = finish_on(loop_, s.network.connect(loop_, to, s.timeout));
   if (dialed)
     stream_ = std::move(*dialed);
   else
@@ -124,8 +121,8 @@ void grpc_line::take_data(std::int32_t stream_id, std::string_view data) {
   call* c = find(stream_id);
   if (c == nullptr) return;
   c->received += data;
-  if (c->received.size() > 2 * message_bytes_max ||
-      (c->received.size() >= prefix_bytes && message_length(c->received) > message_bytes_max))
+  if (c->received.size() > 2 * message_bytes_max_ ||
+      (c->received.size() >= prefix_bytes && message_length(c->received) > message_bytes_max_))
     broken_ = {grpc_code::resource_exhausted, "its answer is too large"};
 }
 

@@ -3,6 +3,7 @@
 #include "coro/loop.hpp"
 #include "coro/net.hpp"
 #include "daemon/api/etcd/encoding/grpc_status.hpp"
+#include "daemon/replication/mirror/mirror.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -33,10 +34,8 @@ struct grpc_reply {
 /// that nobody takes from waits in the server.
 class grpc_line {
  public:
-  static constexpr std::size_t message_bytes_max = std::size_t{256} * 1024 * 1024;
-
   /// If the dial fails, every call ends with the reason.
-  grpc_line(coro::loop& l, coro::network& n, const coro::endpoint& to, bool tls, coro::duration timeout);
+  grpc_line(const side& s, const coro::endpoint& to);
   grpc_line(const grpc_line&) = delete;
   grpc_line& operator=(const grpc_line&) = delete;
   ~grpc_line();
@@ -53,6 +52,7 @@ class grpc_line {
   /// Nothing while that call goes on.
   [[nodiscard]] std::optional<grpc_status> outcome() const;
 
+  [[nodiscard]] bool is_connected() const { return stream_ != nullptr; }
   [[nodiscard]] bool is_broken() const { return broken_.has_value(); }
 
  private:
@@ -83,9 +83,11 @@ class grpc_line {
   coro::loop& loop_;
   const std::string authority_;
   const bool tls_;
+  const std::size_t message_bytes_max_;
+  const std::string greeting_;
   std::unique_ptr<coro::stream> stream_;
   nghttp2_session* session_ = nullptr;
-  std::span<const std::byte> unwritten_; ///< in the session's buffer
+  std::span<const std::byte> unwritten_; ///< the greeting, or in the session's buffer
   std::optional<grpc_status> broken_;
   std::map<std::int32_t, call> calls_; ///< by stream id, which is the order of their beginning
   std::size_t unended_ = 0;

@@ -66,34 +66,40 @@ bool key_span::has_between(const std::string& first, const std::string& last, st
   return count(prefix_ + first, prefix_ + last, at) != 0;
 }
 
+/// Pages are large because etcd walks over all remaining keys for each one.
+const pb::RangeResponse& page_reader::read(pb::RangeRequest range) {
+  constexpr std::int64_t page_bytes = std::int64_t{8} * 1024 * 1024;
+  page_ = {}; // a message keeps the capacity of each of its texts
+  range.set_limit(limit_);
+  grpc_status s;
+  while (is_too_large(s = cluster_.attempt("KV/Range", range, page_)) && range.limit() > 1) range.set_limit(1);
+  cluster_.check(s, page_.header());
+  if (page_.kvs().empty()) return page_;
+  const std::int64_t fitting = page_bytes * page_.kvs_size() / static_cast<std::int64_t>(page_.ByteSizeLong());
+  limit_ = std::clamp<std::int64_t>(fitting, 1, std::min<std::int64_t>(8 * range.limit(), 50'000));
+  return page_;
+}
+
 key_walk::key_walk(key_span& keys, std::int64_t at)
     : keys_(keys)
-    , request_(keys.all()) {
+    , request_(keys.all())
+    , pages_(keys.cluster()) {
   request_.set_revision(at);
-  request_.set_limit(16);
-  page_.set_more(true);
-  next();
+  read_page();
+  if (!done() && !keys_.has(pair().key())) next();
 }
 
 void key_walk::next() {
   do {
     ++at_;
-    if (done() && page_.more()) read_page();
+    if (done() && pages_.page().more()) read_page();
   } while (!done() && !keys_.has(pair().key()));
 }
 
-/// Pages are large because etcd walks over all remaining keys for each one.
 void key_walk::read_page() {
-  constexpr std::int64_t page_bytes = std::int64_t{8} * 1024 * 1024;
-  grpc_status s;
-  while (is_too_large(s = keys_.cluster().attempt("KV/Range", request_, page_)) && request_.limit() > 1)
-    request_.set_limit(1);
-  keys_.cluster().check(s, page_.header());
+  const pb::RangeResponse& page = pages_.read(request_);
   at_ = 0;
-  if (done()) return;
-  request_.set_key(page_.kvs().rbegin()->key() + '\0');
-  const std::int64_t fitting = page_bytes * page_.kvs_size() / static_cast<std::int64_t>(page_.ByteSizeLong());
-  request_.set_limit(std::clamp<std::int64_t>(fitting, 1, std::min<std::int64_t>(8 * request_.limit(), 50'000)));
+  if (!done()) request_.set_key(page.kvs().rbegin()->key() + '\0');
 }
 
 pair_walk::pair_walk(key_span& source, std::int64_t source_at, key_span& copy, std::int64_t copy_at)

@@ -44,13 +44,29 @@ class key_span {
   std::vector<pb::RangeRequest> parts_; ///< all keys, without the marks
 };
 
-/// Walks over those keys in order, in pages of about 8 MiB. Revision 0 reads each page at the current one.
+/// Reads the beginnings of ranges, and learns how many keys make a page of about 8 MiB.
+class page_reader {
+ public:
+  explicit page_reader(remote& cluster)
+      : cluster_(cluster) {}
+
+  /// The page is valid until the next call.
+  const pb::RangeResponse& read(pb::RangeRequest range);
+  [[nodiscard]] const pb::RangeResponse& page() const { return page_; }
+
+ private:
+  remote& cluster_;
+  std::int64_t limit_ = 16;
+  pb::RangeResponse page_;
+};
+
+/// Walks over those keys in order, in pages. Revision 0 reads each page at the current one.
 class key_walk {
  public:
   key_walk(key_span& keys, std::int64_t at);
 
-  [[nodiscard]] bool done() const { return at_ == page_.kvs_size(); }
-  [[nodiscard]] const mvccpb::KeyValue& pair() const { return page_.kvs(at_); }
+  [[nodiscard]] bool done() const { return at_ == pages_.page().kvs_size(); }
+  [[nodiscard]] const mvccpb::KeyValue& pair() const { return pages_.page().kvs(at_); }
   [[nodiscard]] std::string_view name() const { return std::string_view(pair().key()).substr(keys_.prefix().size()); }
   void next();
 
@@ -59,8 +75,8 @@ class key_walk {
 
   key_span& keys_;
   pb::RangeRequest request_;
-  pb::RangeResponse page_;
-  int at_ = -1;
+  page_reader pages_;
+  int at_ = 0;
 };
 
 /// Walks over the names that exist in the source, in the copy, or in both.

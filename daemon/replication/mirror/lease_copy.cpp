@@ -9,12 +9,24 @@ namespace {
 
 constexpr std::size_t calls_at_once = 500;
 
-bool is_denied(const grpc_status& s) {
-  return mentions(s, "permission denied");
-}
 /// quorumd bounds the list of leases, and the keys of one.
 bool is_too_long(const grpc_status& s) {
   return s.code == grpc_code::resource_exhausted;
+}
+
+/// Sends the request once for each id.
+template <class Answer, class Request>
+std::vector<outcome<Answer>> ask_each(remote& cluster, const char* method, const std::vector<std::int64_t>& ids,
+                                      const Request& request, const std::function<void()>& pulse) {
+  std::vector<outcome<Answer>> all;
+  while (all.size() != ids.size()) {
+    std::vector<Request> requests(std::min(calls_at_once, ids.size() - all.size()), request);
+    for (std::size_t n = 0; n != requests.size(); ++n) requests[n].set_id(ids[all.size() + n]);
+    auto some = cluster.attempt_all<Answer>(method, requests);
+    std::move(some.begin(), some.end(), std::back_inserter(all));
+    pulse();
+  }
+  return all;
 }
 
 } // namespace
@@ -25,30 +37,17 @@ std::vector<std::int64_t> ids_of(const lease_times& leases) {
   return ids;
 }
 
-/// Sends the request once for each id.
-template <class Answer, class Request>
-std::vector<outcome<Answer>> lease_copy::ask(remote& cluster, const char* method, const std::vector<std::int64_t>& ids,
-                                             Request request) {
-  std::vector<outcome<Answer>> all;
-  while (all.size() != ids.size()) {
-    std::vector<Request> requests(std::min(calls_at_once, ids.size() - all.size()), request);
-    for (std::size_t n = 0; n != requests.size(); ++n) requests[n].set_id(ids[all.size() + n]);
-    auto some = cluster.attempt_all<Answer>(method, requests);
-    std::move(some.begin(), some.end(), std::back_inserter(all));
-    pulse_();
-  }
-  return all;
-}
-
-lease_copy::descriptions lease_copy::describe(remote& cluster, const std::vector<std::int64_t>& ids, bool with_keys) {
+lease_copy::descriptions lease_copy::describe(remote& cluster, const std::vector<std::int64_t>& ids) {
   pb::LeaseTimeToLiveRequest request;
-  request.set_keys(with_keys); // needs the right to read all of them
-  return ask<pb::LeaseTimeToLiveResponse>(cluster, "Lease/LeaseTimeToLive", ids, request);
+  request.set_keys(true); // needs the right to read all of them
+  return ask_each<pb::LeaseTimeToLiveResponse>(cluster, "Lease/LeaseTimeToLive", ids, request, pulse_);
 }
 
-lease_times lease_copy::times_in(remote& cluster, const std::vector<std::int64_t>& ids) {
+lease_times times_in(remote& cluster, const std::vector<std::int64_t>& ids, const std::function<void()>& pulse) {
+  const auto answers =
+      ask_each<pb::LeaseTimeToLiveResponse>(cluster, "Lease/LeaseTimeToLive", ids, pb::LeaseTimeToLiveRequest(), pulse);
   lease_times times;
-  for (std::size_t n = 0; const auto& [status, lease] : describe(cluster, ids, false)) {
+  for (std::size_t n = 0; const auto& [status, lease] : answers) {
     cluster.check(status, lease.header());
     if (lease.grantedttl() > 0) times.emplace(ids[n], lease.grantedttl());
     ++n;
@@ -82,7 +81,7 @@ lease_times lease_copy::needed(const std::set<std::int64_t>& of_keys, const leas
     else
       unknown.push_back(id);
   }
-  times.merge(times_in(source_.cluster(), unknown));
+  times.merge(times_in(source_.cluster(), unknown, pulse_));
   return times;
 }
 
@@ -121,7 +120,7 @@ void lease_copy::refuse(std::int64_t id, const std::string& why) {
 }
 
 void lease_copy::refuse_strangers(const lease_times& leases, bool is_shared) {
-  const lease_times there = times_in(target_.cluster(), ids_of(leases));
+  const lease_times there = times_in(target_.cluster(), ids_of(leases), pulse_);
   if (there.empty()) return;
   for (const auto& [id, ttl_s] : there)
     if (ttl_s != leases.at(id) && (ttl_s < leases.at(id) || ttl_s != least_time_there()))
@@ -129,8 +128,8 @@ void lease_copy::refuse_strangers(const lease_times& leases, bool is_shared) {
 
   is_shared = is_shared || came_from_target();
   const std::vector<std::int64_t> ids = ids_of(there);
-  const descriptions in_target = describe(target_.cluster(), ids, true);
-  const descriptions in_source = describe(source_.cluster(), ids, true);
+  const descriptions in_target = describe(target_.cluster(), ids);
+  const descriptions in_source = describe(source_.cluster(), ids);
   for (std::size_t n = 0; n != ids.size(); ++n) {
     const auto& [status, lease] = in_target[n];
     if (is_denied(status)) refuse(ids[n], "it has keys that this user may not read");
@@ -176,7 +175,8 @@ void lease_copy::revoke_all_but(const lease_times& leases) {
   std::copy_if(granted_.begin(), granted_.end(), std::back_inserter(ended),
                [&](std::int64_t id) { return !leases.contains(id); });
   // If the target refuses, the lease expires there.
-  (void)ask<pb::LeaseRevokeResponse>(target_.cluster(), "Lease/LeaseRevoke", ended, pb::LeaseRevokeRequest());
+  (void)ask_each<pb::LeaseRevokeResponse>(target_.cluster(), "Lease/LeaseRevoke", ended, pb::LeaseRevokeRequest(),
+                                          pulse_);
   for (const std::int64_t id : ended) granted_.erase(id);
 }
 

@@ -14,6 +14,9 @@ namespace quorumd::mirror {
 /// The granted time of each lease in seconds, by id.
 using lease_times = std::map<std::int64_t, std::int64_t>;
 [[nodiscard]] std::vector<std::int64_t> ids_of(const lease_times& leases);
+/// The leases among these that exist. Calls `pulse` between round trips.
+[[nodiscard]] lease_times times_in(remote& cluster, const std::vector<std::int64_t>& ids,
+                                   const std::function<void()>& pulse);
 
 /// Gives the target leases of the source, with the same ids. It needs no rights beyond the keys that are copied.
 class lease_copy {
@@ -39,12 +42,8 @@ class lease_copy {
  private:
   using descriptions = std::vector<outcome<pb::LeaseTimeToLiveResponse>>;
 
-  template <class Answer, class Request>
-  [[nodiscard]] std::vector<outcome<Answer>> ask(remote& cluster, const char* method,
-                                                 const std::vector<std::int64_t>& ids, Request request);
-  [[nodiscard]] descriptions describe(remote& cluster, const std::vector<std::int64_t>& ids, bool with_keys);
-  /// The leases among these that exist.
-  [[nodiscard]] lease_times times_in(remote& cluster, const std::vector<std::int64_t>& ids);
+  /// With their keys.
+  [[nodiscard]] descriptions describe(remote& cluster, const std::vector<std::int64_t>& ids);
   [[nodiscard]] std::vector<std::int64_t> listed();
   [[nodiscard]] bool came_from_target();
   [[nodiscard]] std::int64_t least_time_there();

@@ -8,6 +8,7 @@ namespace quorumd::mirror {
 namespace {
 constexpr std::array phase_names{"copying", "following", "switching", "equal", "leased"};
 constexpr std::string_view shares_leases_word = " shares_leases";
+constexpr std::string_view timeline_word = " timeline ";
 } // namespace
 
 const char* mark::state_name() const {
@@ -18,6 +19,7 @@ std::string mark::text() const {
   std::ostringstream out;
   out << state_name() << " revision " << revision << " whole_at " << whole_at << " unix_ms " << unix_ms << " keys "
       << keys << " source " << source << " write " << write;
+  if (timeline != 0) out << timeline_word << timeline;
   if (shares_leases && !has_ended()) out << shares_leases_word;
   return out.str();
 }
@@ -28,6 +30,8 @@ std::optional<mark> mark::parse(const std::string& text) {
   std::string name;
   std::istringstream(text) >> state >> name >> m.revision >> name >> m.whole_at >> name >> m.unix_ms >> name >>
       m.keys >> name >> m.source >> name >> m.write;
+  if (const std::size_t at = text.find(timeline_word); at != std::string::npos)
+    std::istringstream(text.substr(at + timeline_word.size())) >> m.timeline;
   const auto known = std::find(phase_names.begin(), phase_names.end(), state);
   if (known == phase_names.end()) return std::nullopt;
   m.state = static_cast<phase>(known - phase_names.begin());

@@ -25,14 +25,15 @@ struct mark {
     leased,    ///< likewise, and the copy's keys now expire by themselves
   };
   phase state = phase::copying;
-  std::uint64_t source = 0;  ///< a hash of the source's cluster id and prefix
-  std::int64_t revision = 0; ///< the source's
-  std::int64_t whole_at = 0; ///< while copying or switching: the target's revision that shows it; 0: none does
-  std::uint64_t unix_ms = 0; ///< the source had no later revision then
-  std::int64_t keys = 0;     ///< counted at the end
-  std::uint64_t write = 0;   ///< random. With it a mirror recognises a write of its own whose answer was lost
-  /// The target may have leases of the source already. Only marks with this flag or the phase `switching` are unknown
-  /// to earlier versions.
+  std::uint64_t source = 0;   ///< a hash of the source's cluster id and prefix
+  std::int64_t revision = 0;  ///< the source's
+  std::int64_t whole_at = 0;  ///< while copying or switching: the target's revision that shows it; 0: none does
+  std::uint64_t unix_ms = 0;  ///< the source had no later revision then
+  std::int64_t keys = 0;      ///< counted at the end
+  std::uint64_t write = 0;    ///< random. With it a mirror recognises a write of its own whose answer was lost
+  std::uint64_t timeline = 0; ///< a kv::timeline_id of the source, from about the time of `revision`; 0: it has none
+  /// The target may have leases of the source already. Only marks with this flag, a timeline or the phase `switching`
+  /// are unknown to earlier versions.
   bool shares_leases = false;
 
   [[nodiscard]] bool has_ended() const { return state >= phase::equal; }

@@ -1,5 +1,6 @@
 #include "daemon/replication/mirror/mirror.hpp"
 
+#include "daemon/replication/engine.hpp"
 #include "daemon/replication/mirror/change_feed.hpp"
 #include "daemon/replication/mirror/replica.hpp"
 #include "daemon/replication/mirror/switchover.hpp"
@@ -14,6 +15,8 @@ namespace {
 
 using namespace std::chrono_literals;
 using phase = mark::phase;
+/// Its times are Unix milliseconds.
+using engine = replication::engine<std::uint64_t>;
 
 /// Revisions are merged into one delta up to this size.
 constexpr std::size_t merged_bytes_max = std::size_t{1024} * 1024;
@@ -217,6 +220,11 @@ class mirroring {
     const std::uint64_t before = unix_ms(plan_.from);
     const std::int64_t revision = source_.revision();
     looked_ = now();
+    if (has_timelines_) {
+      const auto status = status_of(source_.cluster(), {});
+      has_timelines_ = status && status->has_quorumd_history();
+      timeline_ = has_timelines_ ? status->quorumd_history().timeline() : 0;
+    }
     engine_.sighted(revision_of(revision), before);
     return revision;
   }
@@ -237,14 +245,25 @@ class mirroring {
       if (!why.lacks_history) throw;
       at = look(); // keys that have not changed since the mark can still be checked
     }
+    const bool may_have_lost_keys = at != m.revision && !has_in_its_past(m);
     for (pair_walk p(source_, at, copy_.keys(), copy_.revision()); !p.done(); p.next()) {
       const auto* wanted = p.wanted();
+      if (wanted == nullptr && may_have_lost_keys)
+        throw objection{"the source lacks the copy's key " + copy_.keys().prefix() + std::string(p.name()) +
+                        ", and has compacted its history. Either it was deleted, or the source was restored from a "
+                        "backup and the copy holds the only version"};
       const bool is_known = at == m.revision || (wanted != nullptr && wanted->mod_revision() <= m.revision);
       const bool may_be_gone = m.state == phase::switching && p.there() == nullptr && wanted->lease() != 0;
       if (is_known && !may_be_gone && !p.has_same_value())
         throw differs_at(copy_.keys().prefix() + std::string(p.name()));
     }
     verified_ = source_.cluster().interruptions();
+  }
+
+  /// Only quorumd can tell.
+  bool has_in_its_past(const mark& m) {
+    const auto status = status_of(source_.cluster(), {kv::timeline_id(m.timeline), revision_of(m.revision)});
+    return status && status->quorumd_history().has_point();
   }
 
   /// Makes the copy equal to one revision, without leases. It writes only the differences.
@@ -278,7 +297,7 @@ class mirroring {
       feed_.emplace(source_, from);
       moved_ = now();
     }
-    if (feed_->read(engine_, plan_.until_equal ? 20ms : 500ms)) return std::nullopt;
+    if (read_feed(plan_.until_equal ? 20ms : 500ms)) return std::nullopt;
     if (copy_.load()) throw start_over{};
     const std::int64_t revision = look();
     check_revision(revision);
@@ -299,6 +318,19 @@ class mirroring {
     return std::nullopt;
   }
 
+  /// A revision without keys of the copy still moves the mark.
+  bool read_feed(coro::duration timeout) {
+    constexpr std::size_t change_bytes = 128; // in memory
+    return feed_->read(engine_, timeout, [this](delta& changes, mvccpb::Event& e) {
+      mvccpb::KeyValue& kv = *e.mutable_kv();
+      if (!source_.has(kv.key())) return;
+      changes.add(kv.key().substr(source_.prefix().size()),
+                  change::of_key(e.type() != mvccpb::Event::PUT, std::move(*kv.mutable_value())));
+      if (changes.bytes() + changes.size() * change_bytes > plan_.from.message_bytes_max)
+        throw start_over{.lacks_history = true};
+    });
+  }
+
   /// Whether the source's keys at that revision are those of the copy. A watch cannot prove this: etcd 3.4 reports
   /// progress before it has sent the events. The source visits every key for it, so the next time has to wait.
   bool is_copied(std::int64_t revision) {
@@ -311,7 +343,7 @@ class mirroring {
   /// Writes all revisions that have arrived and fit into one transaction.
   void write() {
     if (now() - looked_ > 1s) look();
-    while (engine_.gather(limits()) && feed_->read(engine_, 0s)) {
+    while (engine_.gather(limits()) && read_feed(0s)) {
     }
     verify();
     commit();
@@ -325,7 +357,7 @@ class mirroring {
     if (!copy_.fits(changes.size(), changes.bytes())) shrink(changes, revision);
     for (const auto& [name, c] : changes.changes()) copy_.stage(name, c);
     const std::uint64_t ms = as_of.value_or(copy_.mark() ? copy_.mark()->unix_ms : 0);
-    copy_.commit({.state = phase::following, .revision = revision, .unix_ms = ms});
+    copy_.commit({.state = phase::following, .revision = revision, .unix_ms = ms, .timeline = timeline_});
     engine_.written();
   }
 
@@ -356,6 +388,8 @@ class mirroring {
   std::optional<std::uint64_t> verified_; ///< the source's interruptions when the copy was last known to be right
   coro::time_point moved_;                ///< when the copy last advanced, or was up to date
   coro::time_point looked_;
+  bool has_timelines_ = true;  ///< until the source shows that it has none
+  std::uint64_t timeline_ = 0; ///< the source's at the last look
   coro::time_point next_scan_;
   coro::duration watch_patience_ = plan_.from.timeout;
   /// A switch counts as abandoned if its mark stands still for so long. It doubles, in case the switch was only slow.

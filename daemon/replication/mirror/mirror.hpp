@@ -26,6 +26,8 @@ struct side {
   std::string prefix;
   coro::duration timeout{};
   std::function<void(const std::string&)> tell; ///< prints a note
+  std::string keyspace{};                       ///< only quorumd has one; empty: the address or the certificate decides
+  std::size_t message_bytes_max = std::size_t{256} * 1024 * 1024;
 };
 
 struct plan {

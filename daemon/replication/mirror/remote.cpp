@@ -9,7 +9,7 @@ namespace quorumd::mirror {
 using google::protobuf::MessageLite;
 
 std::unique_ptr<grpc_line> remote::dial() const {
-  return std::make_unique<grpc_line>(side_.loop, side_.network, endpoint(), side_.tls, side_.timeout);
+  return std::make_unique<grpc_line>(side_, endpoint());
 }
 
 std::unique_ptr<grpc_line> remote::open_stream(const char* method, const MessageLite& request) {
@@ -99,6 +99,17 @@ void remote::check(const grpc_status& s, const pb::ResponseHeader& h) {
   if (cluster_ == 0) cluster_ = h.cluster_id();
   if (h.cluster_id() != cluster_)
     throw failure(name() + " belongs to another cluster than before. Check the endpoints");
+}
+
+std::optional<pb::StatusResponse> status_of(remote& cluster, kv::history_point point) {
+  pb::StatusRequest request;
+  request.mutable_quorumd_history()->set_timeline(point.timeline.value());
+  request.mutable_quorumd_history()->set_revision(point.at.value());
+  pb::StatusResponse answer;
+  const grpc_status s = cluster.attempt("Maintenance/Status", request, answer);
+  if (is_denied(s)) return std::nullopt;
+  cluster.check(s, answer.header());
+  return answer;
 }
 
 } // namespace quorumd::mirror

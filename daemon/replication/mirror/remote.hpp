@@ -6,6 +6,7 @@
 #include "rpc.pb.h"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,9 +34,18 @@ struct outcome {
 [[nodiscard]] inline bool mentions(const grpc_status& s, std::string_view part) {
   return s.text.find(part) != std::string::npos;
 }
+[[nodiscard]] inline bool is_denied(const grpc_status& s) {
+  return s.code == grpc_code::permission_denied || mentions(s, "permission denied");
+}
 [[nodiscard]] inline bool is_too_large(const grpc_status& s) {
   return mentions(s, "too large") || mentions(s, "larger than max");
 }
+
+class remote;
+
+/// Asks for etcd's status. quorumd also says whether the point is in its past. Nothing: the user may not ask. The
+/// member answers from its own state, so make a linearizable read first.
+[[nodiscard]] std::optional<pb::StatusResponse> status_of(remote& cluster, kv::history_point point);
 
 /// Calls a cluster. After the first answer it repeats calls for ever, through lost leaders, endpoints and tokens. So
 /// every call must be safe to repeat.
@@ -73,6 +83,7 @@ class remote {
   [[nodiscard]] std::unique_ptr<grpc_line> open_stream(const char* method,
                                                        const google::protobuf::MessageLite& request);
 
+  [[nodiscard]] const side& settings() const { return side_; }
   /// Known after the first call.
   [[nodiscard]] std::uint64_t cluster() const { return cluster_; }
   /// How often a call had to be repeated. A cluster cannot be restored from a backup between two calls without that.
