@@ -11,7 +11,7 @@ foreach(client advice advisories as_etcd certificates console differential etcd3
                hotstuff_recovery
                packing paused_calls peak_memory runbooks
                keyspace_routes sites_accept sites_returns
-               second_year sites sites_fleet sites_history sites_limits sites_line situations slips starts strangers system_calls takeover tls users)
+               second_year sites sites_fleet sites_history sites_limits sites_line situations slips standby starts strangers system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
     LABELS "cluster;long" TIMEOUT 300 SKIP_RETURN_CODE 77
@@ -20,7 +20,7 @@ endforeach()
 # These need time on a busy machine.
 set_tests_properties(clients/as_etcd clients/backups clients/console clients/hotstuff clients/mirror clients/mirror_random
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
-  clients/archive clients/archive_rollback clients/runbooks clients/starts
+  clients/archive clients/archive_rollback clients/runbooks clients/standby clients/starts
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/archive_s3_mocks clients/leadership PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/helm PROPERTIES TIMEOUT 2400)

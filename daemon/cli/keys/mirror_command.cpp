@@ -3,26 +3,14 @@
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/confirmation.hpp"
 #include "daemon/cli/keys/mirror_question.hpp"
+#include "daemon/cli/keys/source_options.hpp"
 #include "daemon/replication/mirror/mirror.hpp"
 #include "wire/tls/client_network.hpp"
 
 #include <cmath>
-#include <cstdlib>
 
 namespace quorumd::cli {
 namespace {
-
-/// The source gets none of the target's options, variables or default context, so no password goes astray.
-result<way_to_cluster> way_to_source(const invocation& in) {
-  if (!in.has("from")) return usage("mirror: --from URL is missing");
-  invocation own(in.command());
-  own.add_default("endpoint", in.text("from"));
-  for (const std::string option : {"cacert", "cert", "key", "user"})
-    if (in.has("from-" + option)) own.add_default(option, in.text("from-" + option));
-  return find_way(own, "h2", [](const char* name) -> const char* {
-    return std::string_view(name) == "QUORUMD_PASSWORD" ? std::getenv("MIRROR_FROM_PASSWORD") : nullptr;
-  });
-}
 
 result<way_to_cluster> way_to_target(invocation in) {
   if (in.has("to") && in.has("endpoint")) return usage("mirror: use either --to or --endpoint");
@@ -102,7 +90,7 @@ int run_mirror(const invocation& in) {
     return complain(usage("mirror: --status only looks. Leave out --until-equal and --overwrite"));
   const auto prefixes = prefixes_of(in);
   if (!prefixes) return complain(prefixes.error());
-  const auto from = way_to_source(in);
+  const auto from = way_to_source(in, "MIRROR_FROM_PASSWORD");
   if (!from) return complain(from.error());
   const auto to = way_to_target(in);
   if (!to) return complain(to.error());
@@ -113,24 +101,9 @@ int run_mirror(const invocation& in) {
   plain.names().vary_order();
   tls::client_network to_source(plain, from->tls);
   tls::client_network to_target(plain, to->tls);
-  const auto side_of = [&](const way_to_cluster& way, coro::network& network, const std::string& prefix) {
-    const client::client_options& o = way.options;
-    mirror::side s{loop,
-                   network,
-                   {},
-                   way.tls != nullptr,
-                   o.user,
-                   o.password,
-                   o.token,
-                   prefix,
-                   in.duration("timeout", default_timeout),
-                   remark};
-    for (const client::client_endpoint& e : o.endpoints) s.endpoints.push_back(e.tcp);
-    return s;
-  };
   loop.start();
-  const int code = carry_out({.from = side_of(*from, to_source, prefixes->first),
-                              .to = side_of(*to, to_target, prefixes->second),
+  const int code = carry_out({.from = side_of(in, *from, loop, to_source, prefixes->first),
+                              .to = side_of(in, *to, loop, to_target, prefixes->second),
                               .until_equal = in.has("until-equal"),
                               .overwrite = in.has("overwrite")},
                              in);

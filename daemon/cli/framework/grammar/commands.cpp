@@ -12,6 +12,7 @@ namespace quorumd::cli {
 command_spec serve_command();
 command_spec etcd_command();
 command_spec mirror_command();
+command_spec standby_command();
 command_spec put_command();
 command_spec get_command();
 command_spec del_command();
@@ -69,8 +70,8 @@ std::span<const command_spec> all_commands() {
     add("Keys", {put_command(), get_command(), del_command(), watch_command(), txn_command(), history_command(),
                  undo_command(), compact_command()});
     add("Coordination", {lease_command(), lock_command(), elect_command()});
-    add("Copy and recover", {import_command(), export_command(), mirror_command(), snapshot_command(),
-                             archive_command(), inspect_command(), recover_command()});
+    add("Copy and recover", {import_command(), export_command(), standby_command(), mirror_command(),
+                             snapshot_command(), archive_command(), inspect_command(), recover_command()});
     add("The cluster", {status_command(), health_command(), member_command(), charter_command(), leader_command(),
                         keyspace_command(), link_command(), settings_command(), alarm_command(), hash_command()});
     add("Security", {cert_command(), invite_command(), user_command(), role_command(), auth_command()});

@@ -1,0 +1,75 @@
+#include "daemon/replication/standby/fence.hpp"
+
+#include <string>
+
+namespace quorumd::standby {
+namespace {
+
+/// Stands for users that the source had before it became a standby.
+constexpr std::uint64_t unknown_accounts = 2;
+
+class keyspace_fence final : public fence {
+ public:
+  keyspace_fence(const native_side& source, standby_client& target)
+      : source_(source)
+      , target_(target) {}
+
+  /// It also repeats a fence that stands, so that the step of an earlier abort is outdated.
+  revision raise() override {
+    try {
+      do {
+        source_.load();
+        if (source_.head().phase != kv::standby_phase::none && !is_own())
+          throw refusal("the source is a standby itself, of " + source_.report().source);
+        source_.report() = {.source = target_.name(), .as_of_ms = target_.unix_ms()};
+        source_.notes() = {};
+        source_.notes().set_standby(coro::system_entropy().next());
+        source_.notes().set_accounts(target_.notes().accounts() != 0 ? unknown_accounts : 0);
+        source_.notes().set_fenced_for(target_.notes().standby());
+        source_.notes().set_fenced_attempt(target_.notes().attempt());
+      } while (source_.attempt(kv::steps::fence{}) != kv::step_outcome::applied);
+    } catch (const failure& why) {
+      throw refusal(why.what());
+    }
+    return source_.current();
+  }
+
+  /// Also gives the source all that it needs to follow the target without a copy.
+  bool confirm() override {
+    source_.notes().set_timeline(target_.timeline().value());
+    source_.report().source_revision = target_.current();
+    source_.report().verified = target_.report().verified;
+    return source_.attempt(kv::steps::note{}) == kv::step_outcome::applied && source_.current() == target_.current();
+  }
+
+  service check() override { return service::ended; }
+
+  void find_own() override {
+    source_.load();
+    is_found_ = source_.head().phase != kv::standby_phase::none && is_own();
+  }
+
+  void lift() override {
+    if (!is_found_) return;
+    source_.notes().set_stage(checkpoint::OPENED);
+    source_.send(kv::steps::open{.is_forced = true});
+  }
+
+ private:
+  [[nodiscard]] bool is_own() {
+    return source_.notes().fenced_for() == target_.notes().standby() &&
+           source_.notes().fenced_attempt() <= target_.notes().attempt();
+  }
+
+  standby_client source_;
+  standby_client& target_;
+  bool is_found_ = false;
+};
+
+} // namespace
+
+std::unique_ptr<fence> make_keyspace_fence(const native_side& source, standby_client& target) {
+  return std::make_unique<keyspace_fence>(source, target);
+}
+
+} // namespace quorumd::standby

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "daemon/replication/mirror/key_span.hpp"
+#include "daemon/replication/standby/verifier.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace quorumd::standby {
+
+/// The source's state, seen from the standby's revision.
+struct sighting {
+  enum class reach : std::uint8_t { readable, compacted, future };
+
+  reach position = reach::readable;
+  revision latest{};
+  std::uint64_t term = 0;
+  std::optional<std::uint64_t> applied{};             ///< its index, if the user may ask
+  std::optional<mirror::pb::HistoryAnswer> history{}; ///< only quorumd has one
+
+  [[nodiscard]] bool is_standby() const { return history && history->is_standby(); }
+};
+
+/// Decides whether the standby is in its source's past. A source that was restored from a backup may have the same id,
+/// and uses its revisions a second time.
+///
+/// quorumd's timelines tell it exactly. etcd has none, so its term and index must not have gone back, and its keys must
+/// not contradict the standby's.
+class lineage {
+ public:
+  lineage(mirror::key_span& source, standby_client& target, verifier& keys)
+      : source_(source)
+      , target_(target)
+      , keys_(keys) {}
+
+  /// Includes every write that was acknowledged before the call.
+  [[nodiscard]] sighting look();
+  /// Throws `stopped` unless a whole standby is in the past of that source. False: it must copy again.
+  [[nodiscard]] bool judge(const sighting& seen);
+  /// Keeps the signs of this source in the checkpoint. It must have been judged since its last interruption.
+  void note(const sighting& seen);
+  /// The source's compacted revision, if that is above the standby's. It is at most the standby's current one.
+  [[nodiscard]] std::optional<revision> new_compaction();
+
+ private:
+  [[nodiscard]] sighting::reach reach_of(revision r);
+  [[nodiscard]] const char* doubt_about(const sighting& seen);
+
+  mirror::key_span& source_;
+  standby_client& target_;
+  verifier& keys_;
+  std::optional<std::uint64_t> applied_before_; ///< at the previous note()
+  std::uint64_t interruptions_ = 0;             ///< likewise
+};
+
+} // namespace quorumd::standby

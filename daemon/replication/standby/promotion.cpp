@@ -1,0 +1,153 @@
+#include "daemon/replication/standby/promotion.hpp"
+
+#include "config/phrases/phrases.hpp"
+
+#include <chrono>
+#include <string>
+#include <thread>
+
+namespace quorumd::standby {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// The source is fenced once the standby reaches a revision of it within this time, or after so many attempts.
+constexpr auto near_enough = 200ms;
+constexpr unsigned approaches_max = 20;
+
+constexpr const char* leases_unlisted = "the source does not list its leases. A promotion needs the role root there";
+
+} // namespace
+
+bool promotion::awaits_stop() const {
+  return target_.notes().stage() == checkpoint::CAUGHT_UP && target_.head().request == kv::standby_request::promote;
+}
+
+fence& promotion::the_fence() {
+  if (!fence_)
+    fence_ = target_.notes().source_is_etcd() ? make_etcd_fence(parts_.source, target_)
+                                              : make_keyspace_fence(native_source_, target_);
+  return *fence_;
+}
+
+void promotion::advance() {
+  if (target_.head().request == kv::standby_request::abort) return abort();
+  if (!is_requested()) return restart();
+  try {
+    promote();
+  } catch (const refusal& why) {
+    target_.tell(std::string("the promotion is aborted: ") + why.what());
+    target_.report().trouble = kv::standby_trouble::not_promoted;
+    target_.report().trouble_text = why.what();
+    if (awaits_stop()) target_.notes().set_stage(checkpoint::FENCING);
+    target_.send(kv::steps::note{});
+    target_.request({.to = kv::standby_request::abort, .from = kv::standby_request::promote});
+    throw start_over{}; // a request does not notice the steps of another replicator
+  }
+}
+
+void promotion::promote() {
+  if (awaits_stop()) return open();
+  if (target_.is_copying()) throw refusal("the standby is still copying");
+  switch (phase_) {
+  case phase::idle:
+    target_.report().trouble = kv::standby_trouble::none;
+    target_.report().trouble_text.clear();
+    parts_.accounts.look_again(true);
+    phase_ = phase::preparing;
+    return;
+  case phase::preparing:
+    return prepare();
+  case phase::approaching:
+    if (target_.current() < goal_) return;
+    if (target_.now() - goal_set_ < near_enough || ++approaches_ == approaches_max) return raise_fence();
+    goal_set_ = target_.now();
+    goal_ = parts_.history.look().latest;
+    return;
+  case phase::fenced:
+    if (target_.current() < goal_) return;
+    parts_.accounts.look_again();
+    phase_ = phase::settling;
+    [[fallthrough]];
+  case phase::settling:
+    return settle();
+  }
+}
+
+bool promotion::has_accounts() {
+  if (const std::string& why = parts_.accounts.failure_text(); !why.empty()) throw refusal(why);
+  if (!parts_.accounts.is_settled()) return false;
+  if (target_.notes().lacks_accounts())
+    throw refusal("the source's user may not copy the users. It needs the role root");
+  return true;
+}
+
+void promotion::prepare() {
+  if (!target_.report().verified) return parts_.keys.advance(true);
+  if (!has_accounts()) return;
+  if (!parts_.leases.reconcile(true)) throw refusal(leases_unlisted);
+  phase_ = phase::approaching;
+  approaches_ = 0;
+  goal_set_ = target_.now();
+  goal_ = parts_.history.look().latest;
+}
+
+void promotion::raise_fence() {
+  target_.notes().set_stage(checkpoint::FENCING);
+  target_.notes().set_attempt(target_.notes().attempt() + 1);
+  target_.send(kv::steps::note{});
+  if (target_.head().request != kv::standby_request::promote) return restart();
+  goal_ = the_fence().raise();
+  target_.tell("the source is fenced at revision " + phrases::grouped(goal_.value()));
+  phase_ = phase::fenced;
+}
+
+void promotion::settle() {
+  parts_.accounts.maintain();
+  if (!has_accounts()) return;
+  if (!parts_.leases.reconcile()) throw refusal(leases_unlisted);
+  const std::uint64_t interruptions = parts_.source.interruptions();
+  if (!parts_.history.judge(parts_.history.look()) || !the_fence().confirm() ||
+      parts_.source.interruptions() != interruptions)
+    throw start_over{};
+  target_.notes().set_stage(checkpoint::CAUGHT_UP);
+  target_.send(kv::steps::note{});
+  if (awaits_stop()) open();
+}
+
+void promotion::open() {
+  constexpr std::uint64_t report_every_ms = 1000;
+  const fence::service source = the_fence().check();
+  if (source == fence::service::unfenced)
+    throw refusal("somebody has lifted the fence, and the source has taken writes");
+  const std::uint64_t now_ms = target_.unix_ms();
+  if (source == fence::service::continues && now_ms - target_.report().reported_ms < report_every_ms)
+    return std::this_thread::sleep_for(20ms); // not a loop's thread
+  target_.report().as_of_ms = target_.report().reported_ms = now_ms;
+  if (source == fence::service::continues) return target_.send(kv::steps::note{});
+  target_.notes().set_stage(checkpoint::OPENED);
+  target_.send(kv::steps::open{});
+}
+
+/// The step between the two calls of the fence proves that no promotion relies on the fences that were found.
+void promotion::abort() {
+  restart();
+  try {
+    if (target_.notes().attempt() != 0) the_fence().find_own();
+    target_.notes().set_stage(checkpoint::FOLLOWING);
+    target_.notes().clear_members();
+    target_.send(kv::steps::note{});
+    if (target_.head().request != kv::standby_request::abort) return;
+    if (target_.notes().attempt() != 0) the_fence().lift();
+    target_.notes().set_may_be_fenced(false);
+  } catch (const failure& why) {
+    target_.notes().set_may_be_fenced(true);
+    target_.report().trouble = kv::standby_trouble::not_promoted;
+    target_.report().trouble_text = std::string("the source may still be fenced: ") + why.what();
+  }
+  target_.send(kv::steps::note{});
+  target_.request({.to = kv::standby_request::none, .from = kv::standby_request::abort});
+  throw start_over{};
+}
+
+} // namespace quorumd::standby

@@ -1,0 +1,68 @@
+#pragma once
+
+#include "daemon/replication/standby/account_copy.hpp"
+#include "daemon/replication/standby/fence.hpp"
+#include "daemon/replication/standby/lease_table.hpp"
+#include "daemon/replication/standby/lineage.hpp"
+
+#include <cstdint>
+#include <memory>
+
+namespace quorumd::standby {
+
+/// Carries out an operator's request, one phase at a time. The standby follows between them.
+///
+/// The target opens only in a step that finds the request for a promotion, and the source only after a step that found
+/// the request for an abort. So the target's log decides which of the two takes writes.
+class promotion {
+ public:
+  struct parts {
+    mirror::remote& source;
+    standby_client& target;
+    lineage& history;
+    verifier& keys;
+    lease_table& leases;
+    account_copy& accounts;
+  };
+  promotion(const native_side& native_source, const parts& p)
+      : native_source_(native_source)
+      , parts_(p)
+      , target_(p.target) {}
+
+  /// Forgets what is not in the checkpoint.
+  void restart() { phase_ = phase::idle; }
+  /// Whether the next phase needs no call that waits for the source, which may have been stopped for good.
+  [[nodiscard]] bool awaits_stop() const;
+  /// Whether advance() has work, so that the caller should not wait long for events.
+  [[nodiscard]] bool is_requested() const { return target_.head().request != kv::standby_request::none; }
+  void advance();
+
+ private:
+  enum class phase : std::uint8_t {
+    idle,
+    preparing,   ///< everything that takes long is done before the fence
+    approaching, ///< the standby nears the source's revision
+    fenced,      ///< it gets the last revisions
+    settling,    ///< it gets the last users
+  };
+
+  [[nodiscard]] fence& the_fence();
+  void promote();
+  [[nodiscard]] bool has_accounts();
+  void prepare();
+  void raise_fence();
+  void settle();
+  void open();
+  void abort();
+
+  const native_side& native_source_;
+  const parts parts_;
+  standby_client& target_;
+  std::unique_ptr<fence> fence_;
+  phase phase_ = phase::idle;
+  revision goal_; ///< the source's revision, while approaching and once fenced
+  coro::time_point goal_set_;
+  unsigned approaches_ = 0;
+};
+
+} // namespace quorumd::standby

@@ -1,0 +1,253 @@
+#include "daemon/replication/standby/replicator.hpp"
+
+#include "config/phrases/phrases.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <thread>
+
+namespace quorumd::standby {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto heartbeat_every = 1s;
+/// Another replicator counts as gone after so long without a step.
+constexpr auto other_silence_max = 3s;
+constexpr auto reconcile_every = 30s;
+/// While the feed is never idle, the other work gets a turn this often.
+constexpr auto feed_turn_max = 50ms;
+
+std::string name_of_source(const mirror::side& s) {
+  std::string all;
+  for (const coro::endpoint& e : s.endpoints) all += (all.empty() ? "" : ",") + coro::to_string(e);
+  return s.keyspace.empty() ? all : "the keyspace " + s.keyspace + " at " + all;
+}
+
+} // namespace
+
+bool replicator::is_promoted() const {
+  return target_.head().phase == kv::standby_phase::none && target_.head().sequence != 0;
+}
+
+void replicator::run() {
+  for (target_.load(); !is_promoted();) {
+    try {
+      advance();
+      continue;
+    } catch (const start_over& why) {
+      must_copy_ = must_copy_ || why.lacks_history;
+    } catch (const stopped& why) {
+      if (!plan_.overwrite) stop(why);
+      target_.tell(why.what());
+      must_copy_ = true;
+    }
+    engine_.restart();
+    feed_.reset();
+    promotion_.restart();
+    leases_.forget();
+    std::this_thread::sleep_for(50ms); // not a loop's thread
+    target_.load();
+    if (has_claimed_ && !target_.is_own()) wait_for_other_replicator();
+  }
+}
+
+/// Two would outdate each other's steps for ever.
+void replicator::wait_for_other_replicator() {
+  target_.tell("another replicator has taken over. This one waits until it ends");
+  for (coro::time_point moved = target_.now(); target_.now() - moved < other_silence_max && !is_promoted();) {
+    const std::uint64_t sequence = target_.head().sequence;
+    std::this_thread::sleep_for(200ms); // not a loop's thread
+    target_.load();
+    if (target_.head().sequence != sequence) moved = target_.now();
+  }
+  has_claimed_ = false;
+  must_copy_ = false;
+}
+
+void replicator::stop(const stopped& why) {
+  target_.load();
+  const std::string holds = target_.is_copying() ? "The standby holds a part of an earlier copy"
+                                                 : "The standby holds " + phrases::counted(target_.keys(), "key") +
+                                                       " at revision " + phrases::grouped(target_.current().value()) +
+                                                       ", and may have the only copy of some writes";
+  target_.report().trouble = why.trouble;
+  target_.report().trouble_text = why.what() + (". " + holds);
+  const std::string text = target_.report().trouble_text;
+  (void)target_.attempt(kv::steps::note{}); // if another replicator came first, it finds the same
+  throw stopped(why.trouble, text);
+}
+
+void replicator::advance() {
+  if (promotion_.awaits_stop()) {
+    has_claimed_ = true;
+    return promotion_.advance();
+  }
+  switch (engine_.next(step_limits)) {
+  case replication::step::resume:
+    return resume();
+  case replication::step::resync:
+    return begin_copy();
+  case replication::step::follow:
+    return follow();
+  case replication::step::write:
+    return write();
+  }
+}
+
+void replicator::resume() {
+  const bool is_new = target_.head().phase == kv::standby_phase::none;
+  if (is_new && target_.keys() != 0)
+    throw failure(target_.name() + " has " + phrases::counted(target_.keys(), "key") +
+                  ". A standby begins in an empty keyspace");
+  const std::uint64_t before_ms = target_.unix_ms();
+  const sighting seen = lineage_.look();
+  judged_ = source_.cluster().interruptions();
+  // It may be fenced for this standby, if that has tried a promotion.
+  if (seen.is_standby() && target_.notes().attempt() == 0)
+    throw failure("the source is a standby itself. If it is being promoted, run this again afterwards");
+  if (is_new) {
+    if (seen.history && seen.history->timeline() != 0 && seen.history->timeline() == target_.timeline().value())
+      throw failure("the source is the standby itself. Name the standby with --endpoint, and the source with --from");
+    target_.notes().set_standby(coro::system_entropy().next());
+  } else if (!must_copy_ || !plan_.overwrite) {
+    must_copy_ = !lineage_.judge(seen) || must_copy_;
+    check_source();
+  }
+  engine_.resume(target_.current(), !is_new && !must_copy_);
+  if (is_new || must_copy_) return;
+  if (target_.report().has_stopped()) target_.report().trouble = kv::standby_trouble::none;
+  if (target_.report().trouble == kv::standby_trouble::none) target_.report().trouble_text.clear();
+  target_.notes().clear_fenced_for();
+  note_sighting(seen, before_ms);
+  keys_.resume();
+  accounts_.look_again();
+  if (!std::exchange(has_claimed_, true))
+    target_.tell("following " + target_.report().source + " from revision " +
+                 phrases::grouped(target_.current().value()));
+}
+
+void replicator::begin_copy() {
+  const std::uint64_t before_ms = target_.unix_ms();
+  const sighting seen = lineage_.look();
+  check_source();
+  if (seen.latest < target_.current() || (seen.latest == target_.current() && target_.keys() != 0))
+    throw failure(target_.name() + " has revision " + phrases::grouped(target_.current().value()) +
+                  ", and the source has " + phrases::grouped(seen.latest.value()) +
+                  ". Revisions never go back, so use a new keyspace or cluster");
+  target_.report() = {.as_of_ms = before_ms};
+  target_.notes().set_surplus(INT64_MIN);
+  target_.notes().clear_anchor();
+  note_sighting(seen, before_ms);
+  target_.send(kv::steps::begin_copy{seen.latest});
+  has_claimed_ = true;
+  must_copy_ = false;
+  target_.tell("copying " + target_.report().source + " from revision " + phrases::grouped(seen.latest.value()) +
+               " on");
+  keys_.resume();
+  verifier_.restart();
+  accounts_.look_again();
+  engine_.resynced({}, seen.latest);
+  engine_.written();
+}
+
+/// A source cannot be restored from a backup between two calls without an interruption.
+void replicator::check_source() {
+  if (source_.cluster().interruptions() != judged_) throw start_over{};
+}
+
+void replicator::note_sighting(const sighting& seen, std::uint64_t before_ms) {
+  lineage_.note(seen);
+  engine_.sighted(seen.latest, before_ms);
+  kv::standby_report& r = target_.report();
+  r.source = name_of_source(plan_.from);
+  r.source_revision = seen.latest;
+  r.reported_ms = target_.unix_ms();
+  if (target_.current() >= seen.latest) r.as_of_ms = before_ms;
+  next_heartbeat_ = target_.now() + heartbeat_every;
+}
+
+/// Its answer also brings an operator's request.
+void replicator::heartbeat() {
+  const std::uint64_t before_ms = target_.unix_ms();
+  const sighting seen = lineage_.look();
+  const std::optional<revision> compacted = target_.is_copying() ? std::nullopt : lineage_.new_compaction();
+  check_source();
+  note_sighting(seen, before_ms);
+  if (compacted)
+    target_.send(kv::steps::compact{*compacted});
+  else
+    target_.send(kv::steps::note{});
+  if (seen.latest <= fed_) moved_ = target_.now();
+  if (target_.now() - moved_ < watch_timeout_) return;
+  watch_timeout_ *= 2; // the watch's connection may be dead, or the source is only slow
+  throw start_over{};
+}
+
+bool replicator::read_feed(coro::duration timeout) {
+  if (!feed_) {
+    feed_.emplace(source_, static_cast<std::int64_t>(target_.current().value()));
+    fed_ = target_.current();
+    moved_ = target_.now();
+  }
+  return feed_->read(engine_, timeout, [this](source_changes& changes, mvccpb::Event& e) {
+    const revision at = mirror::revision_of(e.kv().mod_revision());
+    // Each revision has an event. A gap is a raised revision or a lost event, and only a new copy crosses it.
+    if (at != fed_.next() && (at != fed_ || at <= target_.current())) throw start_over{.lacks_history = at > fed_};
+    fed_ = at;
+    moved_ = target_.now();
+    watch_timeout_ = plan_.from.timeout;
+    changes.add(e);
+  });
+}
+
+void replicator::write() {
+  while (engine_.gather(step_limits) && !feed_->unfinished() && read_feed(0s)) {
+  }
+  check_source();
+  const auto [changes, at, as_of] = engine_.take();
+  kv::standby_report& r = target_.report();
+  r.as_of_ms = std::max(r.as_of_ms, as_of.value_or(0));
+  r.source_revision = std::max(r.source_revision, fed_);
+  r.reported_ms = target_.unix_ms();
+  keys_.apply(changes, at);
+  engine_.written();
+  if (target_.now() >= next_heartbeat_) heartbeat();
+}
+
+/// The standby has all whole revisions that have arrived.
+void replicator::follow() {
+  if (const revision at = feed_ ? feed_->unfinished() : revision()) {
+    source_changes& part = engine_.changes_of(at);
+    if (!step_limits.fits(part.size(), part.bytes())) {
+      check_source();
+      keys_.stage(std::exchange(part, {}), at);
+    }
+  }
+  const coro::time_point now = target_.now();
+  const bool copies = target_.is_copying() && accounts_.is_settled() && !keys_.is_staging();
+  coro::duration wait = (target_.is_copying() ? next_heartbeat_ : std::min(next_heartbeat_, verifier_.due())) - now;
+  if (!accounts_.is_settled() || keys_.is_staging()) wait = 20ms;
+  if (copies || promotion_.is_requested()) wait = 1ms;
+  if (read_feed(std::max<coro::duration>(wait, 0s)) && now < turn_due_) return;
+  turn_due_ = target_.now() + feed_turn_max;
+
+  if (target_.now() >= next_heartbeat_) heartbeat();
+  accounts_.maintain();
+  if (copies && accounts_.is_settled()) {
+    check_source();
+    keys_.copy_page();
+    if (!target_.is_copying())
+      target_.tell("the standby has all " + phrases::counted(target_.keys(), "key") + " at revision " +
+                   phrases::grouped(target_.current().value()));
+  }
+  promotion_.advance();
+  if (target_.is_copying() || promotion_.is_requested() || is_promoted()) return;
+  verifier_.advance(false);
+  if (target_.now() < next_reconciliation_) return;
+  (void)leases_.reconcile();
+  next_reconciliation_ = target_.now() + reconcile_every;
+}
+
+} // namespace quorumd::standby

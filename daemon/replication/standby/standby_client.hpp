@@ -1,0 +1,100 @@
+#pragma once
+
+#include "coro/entropy.hpp"
+#include "daemon/client/context.hpp"
+#include "daemon/replication/mirror/remote.hpp"
+#include "daemon/replication/standby/standby.hpp"
+
+#include "standby.pb.h"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+namespace quorumd::standby {
+
+using mirror::failure;
+using mirror::start_over;
+using checkpoint = ::replicator::Checkpoint;
+using step_body = decltype(kv::standby_step::what);
+
+/// Calls `read`, which reads the source at the standby's revision. False: the source has compacted that. A watch that
+/// is already beyond it still brings the next revisions, and any other one ends by itself.
+template <class Read>
+[[nodiscard]] bool unless_compacted(Read read) {
+  try {
+    read();
+    return true;
+  } catch (const start_over& why) {
+    if (!why.lacks_history) throw;
+    return false;
+  }
+}
+
+/// Reads and changes the standby state of one keyspace. After the first answer it repeats calls for ever, through lost
+/// leaders and endpoints.
+class standby_client {
+ public:
+  explicit standby_client(const native_side& s);
+  standby_client(const standby_client&) = delete;
+  standby_client& operator=(const standby_client&) = delete;
+  ~standby_client();
+
+  /// Reads the state, and forgets unsent changes of the report and the checkpoint.
+  void load();
+  // The state as of the last answer.
+  [[nodiscard]] const kv::standby_head& head() const { return *state_.head; }
+  [[nodiscard]] revision current() const { return current_; }
+  [[nodiscard]] revision compacted() const { return state_.compacted; }
+  [[nodiscard]] std::uint64_t keys() const { return state_.keys; }
+  [[nodiscard]] bool is_copying() const { return head().phase == kv::standby_phase::copying; }
+  /// Whether this object sent the last step.
+  [[nodiscard]] bool is_own() const { return notes_.writer() == writer_; }
+
+  /// Each step takes these two along.
+  [[nodiscard]] kv::standby_report& report() { return report_; }
+  [[nodiscard]] checkpoint& notes() { return notes_; }
+
+  /// Applies the step, unless another one came since the last answer.
+  [[nodiscard]] kv::step_outcome attempt(step_body what);
+  /// Likewise, but throws start_over unless it was applied, and `stopped` if it contradicts the standby's keys.
+  void send(step_body what);
+  /// False: the present request is not `from`, or the keyspace is no standby.
+  bool request(kv::steps::request r);
+
+  /// The timeline that names the keyspace's current revision; 0: unknown.
+  [[nodiscard]] kv::timeline_id timeline();
+
+  /// Returns an error only if another attempt would not change it.
+  [[nodiscard]] client::call_result call(const client::client_body& body);
+  /// Throws a failure unless the answer has that body.
+  template <class Body>
+  [[nodiscard]] const Body& body_in(const client::call_result& r) const {
+    if (const auto* const body = client::body_of<Body>(r)) return *body;
+    throw failure(r.has_error() ? r.error().message() : name() + " sent an answer of the wrong kind");
+  }
+
+  [[nodiscard]] std::string name() const;
+  [[nodiscard]] std::uint64_t unix_ms() const { return side_.loop.timers().the_clock().calendar_ms(); }
+  [[nodiscard]] coro::time_point now() const { return side_.loop.now(); }
+  void tell(const std::string& note) const { side_.tell(note); }
+
+ private:
+  [[nodiscard]] coro::task<void> open();
+  [[nodiscard]] coro::task<void> close();
+  kv::step_outcome exchange(const kv::command& c);
+  void adopt_report();
+
+  const native_side& side_;
+  coro::system_entropy entropy_;
+  const std::uint64_t writer_ = entropy_.next();
+  std::unique_ptr<client::client> client_; ///< belongs to the loop
+  bool has_answered_ = false;
+
+  kv::standby_answer state_{.head = std::make_shared<const kv::standby_head>()};
+  revision current_;
+  kv::standby_report report_;
+  checkpoint notes_;
+};
+
+} // namespace quorumd::standby

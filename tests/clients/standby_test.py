@@ -1,0 +1,460 @@
+"""docs/operating/standby.md: a standby of etcd or quorumd, and its promotion. ETCD=path chooses the etcd."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import json
+import os
+import random
+import signal
+import subprocess
+import threading
+import time
+import unittest
+
+from cluster import PATIENCE, QUORUMD, STEADY, Cluster, eventually, freeze, run
+from etcd_like import ALL, AS_ETCD, ETCD, Client, EtcdLikeTest, delete, grpc, put, quorumd, rpc
+from mirror_rig import SlowLine, back_up, leases_of, lock, restore
+
+
+def standby(target, *words):
+    return [QUORUMD, "--endpoint", target.urls(), "standby", *map(str, words)]
+
+
+def state(target, *options):
+    return json.loads(run(standby(target, "status", "-w", "json", *options)).stdout)
+
+
+def reaches(target, revision, *options):
+    """Waits until the standby is whole at that revision, and can be promoted."""
+    return eventually(lambda: (s := state(target, *options))["revision"] >= revision and not s["blockers"] and s, 2 * PATIENCE, 0.05)
+
+
+def keys_at(client, revision):
+    return list(client.range(**ALL, revision=revision, serializable=True).kvs)
+
+
+def events_between(client, first, last):
+    """The last revision must be a small one."""
+    request = rpc.WatchRequest(create_request={**ALL, "start_revision": first, "prev_kv": True})
+    request.create_request.MergeFromString(b"\x40\x01")  # `fragment`, which these stubs lack
+    watch = rpc.WatchStub(client.channel).Watch(iter([request]), timeout=4 * PATIENCE)
+    found = []
+    for response in watch:
+        assert not response.canceled, response
+        found += response.events
+        if found and found[-1].kv.mod_revision >= last:
+            break
+    watch.cancel()
+    return [e for e in found if e.kv.mod_revision <= last]
+
+
+def conditions(target):
+    rows = json.loads(quorumd("--endpoint", target.urls(), "status", "-w", "json", check=False).stdout)
+    return {c["code"] for c in rows[0]["conditions"]}
+
+
+class Writer(threading.Thread):
+    """Writes unique keys at whichever cluster takes them, and notes each acknowledged one with its revision."""
+
+    def __init__(self, *addresses):
+        super().__init__(daemon=True)
+        self.addresses, self.acknowledged, self.ends = addresses, [], threading.Event()
+        self.start()
+
+    def run(self):
+        clients = itertools.cycle(self.addresses)
+        client = Client(next(clients))
+        for n in itertools.count():
+            if self.ends.wait(0.002):
+                return
+            try:
+                self.acknowledged.append((b"w/%d" % n, client.write(put(b"w/%d" % n), put(b"last", b"%d" % n))))
+            except grpc.RpcError:
+                client = Client(next(clients))
+
+    def advances(self):
+        count = len(self.acknowledged)
+        eventually(lambda: len(self.acknowledged) > count + 20, pause=0.02)
+
+    def check(self, test, client):
+        self.advances()
+        self.ends.set()
+        self.join()
+        revisions = [revision for _, revision in self.acknowledged]
+        test.assertEqual(revisions, sorted(set(revisions)), "two stores took writes")
+        there = {kv.key: kv.mod_revision for kv in client.range(key=b"w/", range_end=b"w0").kvs}
+        test.assertEqual([pair for pair in self.acknowledged if there.get(pair[0]) != pair[1]], [])
+
+
+class StandbyTest(EtcdLikeTest):
+    def pair(self, source=ETCD, nodes=1):
+        return self.cluster(source, nodes).start(), self.cluster(AS_ETCD, nodes).start()
+
+    def replicator(self, source, target, *options):
+        process = subprocess.Popen(standby(target, "run", "--from", source.urls(), *options), stdout=subprocess.PIPE,
+                                   stderr=subprocess.PIPE, text=True)
+        self.addCleanup(self.end, process)
+        return process
+
+    @staticmethod
+    def end(process):
+        process.kill()
+        said = process.communicate()[1]
+        if os.environ.get("VERBOSE"):
+            print(said)
+        return said
+
+    def following(self, source, target, *options, revision=None):
+        process = self.replicator(source, target, *options)
+        reaches(target, revision or source.client().revision())
+        return process
+
+    def promote(self, source, target, *options):
+        """Kills the members if they are etcd's."""
+        pids = " ".join(str(p.pid) for p in source.processes.values())
+        return run(standby(target, "promote", f"--stop-source=kill -9 {pids}", *options))
+
+    def assert_exact(self, source, target, since=None):
+        a, b = source.client(), target.client()
+        last = a.revision()
+        reaches(target, last)
+        self.assertTrue(keys_at(a, last) == keys_at(b, last))
+        if since is not None:
+            self.assertTrue(keys_at(a, since) == keys_at(b, since))
+            self.assertTrue(events_between(a, since + 1, last) == events_between(b, since + 1, last))
+
+    def assert_refused(self, call, text):
+        with self.assertRaises(grpc.RpcError) as refusal:
+            call()
+        self.assertIn(text, refusal.exception.details())
+
+
+class Following(StandbyTest):
+    def test_it_is_exact_and_takes_over_from_etcd(self):
+        source, target = self.pair()
+        a, b = source.client(), target.client()
+        a.fill(3000, value=b"v" * 500)
+        a.write(put(b"k/0000001", b"again"), put(b"quorumd-mirror/", b"no key is left out"))
+        holder, waiter, keyless = lock(a, 0, 600), lock(a, 0, 500), 77
+        a.grant(keyless, 400)
+        running = self.following(source, target)
+        since = a.revision()
+        self.assertIn("standby", eventually(lambda: conditions(target)))
+        self.assert_refused(lambda: b.write(put(b"x")), "is a standby")
+        self.assert_refused(lambda: b.grant(1, 60), "is a standby")
+        self.assert_refused(lambda: b.range(key=b"x"), "serializable")
+
+        a.write(put(b"z"), delete(b"k/0000002"), put(b"b"))
+        a.grant(9, 2)
+        a.write(*(put(b"short/%d" % n, b"", 9) for n in range(100)))
+        a.write(delete(b"k/0000100", b"l"))
+        eventually(lambda: a.range(key=b"short/0").count == 0)
+        self.assert_exact(source, target, since)
+        a.compact(since + 2)
+        eventually(lambda: quorumd("--endpoint", target.url(), "get", "b", f"--rev={since + 1}", check=False).returncode == 2)
+        self.assertTrue(keys_at(a, since + 2) == keys_at(b, since + 2))
+        eventually(lambda: state(target)["verified_revision"])
+
+        writer = Writer(source.address(), target.address())
+        writer.advances()
+        watch = rpc.WatchStub(b.channel).Watch(iter([rpc.WatchRequest(create_request={"key": b"after"})]), timeout=PATIENCE)
+        next(watch)
+        self.assertIn("promoted", self.promote(source, target).stdout)
+        writer.check(self, b)
+        self.assertEqual(b.write(put(b"after")), next(watch).events[0].kv.mod_revision)
+        watch.cancel()
+        self.assertEqual({n: b.lease(n)[0] for n in leases_of(b)}, {holder: 600, waiter: 500, keyless: 400})
+        self.assertEqual(running.wait(PATIENCE), 0)
+        self.assertIn("promoted", run(standby(target, "run", "--from", source.urls())).stdout)  # as a supervisor would
+        eventually(lambda: not conditions(target))
+        source.start()
+        self.assert_refused(lambda: source.client().write(put(b"x")), "corrupt")
+
+    def test_every_revision_arrives_through_kills_of_all_three(self):
+        for kind in (ETCD, AS_ETCD):
+            source, target = self.pair(kind, 3)
+            replicators = [self.following(source, target, "--timeout=1s"), self.replicator(source, target)]
+            since, dice = source.client().write(put(b"first")), random.Random(1)
+            writer = Writer(*map(source.address, range(3)))
+
+            def restart(c, i):
+                c.kill(i)
+                c.launch(i)
+                c.wait_ready(i)
+            for _ in range(3):
+                for c in (source, target):
+                    writer.advances()
+                    restart(c, dice.choice((0, c.leader())))
+                self.end(replicators.pop(0))
+                replicators.append(self.replicator(source, target))
+            writer.check(self, source.client())
+            self.assert_exact(source, target, since)
+            quorumd("--endpoint", target.urls(), "status", "--verify")
+
+    def test_a_copy_goes_on_while_the_source_writes_and_compacts(self):
+        source, target = self.pair()
+        a, dice = source.client(), random.Random(2)
+        a.fill(30_000, value=os.urandom(1000))
+        running = self.replicator(source, target)
+        eventually(lambda: run(standby(target, "status"), check=False).returncode == 0, pause=0)
+        for n in itertools.count():
+            revision = a.write(put(b"k/%07d" % dice.randrange(30_000), b"%d" % n), delete(b"k/%07d" % dice.randrange(30_000) + b"!"))
+            a.write(delete(b"k/%07d" % dice.randrange(30_000)))
+            if n % 50 == 49:
+                a.compact(revision - 90)
+                if quorumd("--endpoint", target.url(), "get", "absent", "--stale", check=False).returncode != 2:
+                    break
+        self.assert_exact(source, target)
+        self.end(running)
+
+    def test_a_revision_of_any_size_appears_at_once(self):
+        for kind in (ETCD, AS_ETCD):
+            source, target = self.pair(kind)
+            a, b = source.client(), target.client()
+            prefix = b"k/" + b"x" * 200
+            a.fill(40_000, prefix)
+            self.following(source, target)
+            since, counts = a.revision(), set()
+            a.write(delete(b"k/", b"k0"), put(b"z"))
+            eventually(lambda: counts.add(b.range(**ALL, serializable=True, count_only=True).count) or 1 in counts, pause=0.001)
+            self.assertLessEqual(counts, {40_000, 1})
+            a.write(put(b"z"))
+            self.assert_exact(source, target, since)
+
+    def test_it_copies_again_after_the_source_has_compacted_past_it(self):
+        for kind in (ETCD, AS_ETCD):
+            source, target = self.pair(kind)
+            a = source.client()
+            a.fill(2000)
+            self.end(self.following(source, target))
+            a.write(delete(b"k/0000005", b"k/0000900"), put(b"k/0001000", b"new"))
+            a.compact(a.write(put(b"new")))
+            running = self.following(source, target)
+            self.assert_exact(source, target)
+            self.assertIn("copying", self.end(running))
+            target.kill(0)
+            target.start()
+            self.assertTrue(keys_at(a, a.revision()) == keys_at(target.client(), a.revision()))
+
+    def test_a_restored_source_stops_it(self):
+        for kind, writes, compacts in itertools.product((ETCD, AS_ETCD), (1, 10), (False, True)):
+            with self.subTest(kind=kind, writes=writes, compacts=compacts):
+                source, target = self.pair(kind)
+                source.client().fill(10)
+                back_up(source)
+                for n in range(5):
+                    source.client().write(put(b"only/%d" % n))
+                self.end(self.following(source, target))
+                held = keys_at(target.client(), 0)
+                restore(source)
+                a = source.client()
+                for n in range(writes):
+                    revision = a.write(put(b"other/%d" % n))
+                if compacts:
+                    a.compact(revision)
+                self.refuses(standby(target, "run", "--from", source.urls()), 71, "holds 15 keys at revision 7")
+                self.assertTrue(keys_at(target.client(), 0) == held)
+                eventually(lambda: "standby_source_restored" in conditions(target))
+                self.refuses(standby(target, "promote"), 2, "the standby has stopped")
+                if writes == 10:
+                    self.replicator(source, target, "--overwrite")
+                    self.assert_exact(source, target)
+                    eventually(lambda: conditions(target) == {"standby"})
+
+    def test_the_verifier_finds_a_difference_and_a_lag_is_a_condition(self):
+        source, target = self.pair()
+        source.client().write(put(b"a", b"right"))
+        source.client().write(put(b"b"))
+        running = self.following(source, target)
+        source.client().write(put(b"anchor"))
+        self.assert_exact(source, target)
+        freeze(running)
+        eventually(lambda: "standby_lagging" in conditions(target))
+        self.refuses(standby(target, "promote"), 2, "no replicator runs")
+        source.stop()
+        database = source.data() / "member/snap/db"
+        database.write_bytes(database.read_bytes().replace(b"right", b"wrong"))
+        source.start()
+        running.send_signal(signal.SIGCONT)
+        self.assertEqual(running.wait(2 * PATIENCE), 71)
+        self.assertIn("the key a differs", state(target)["trouble"])
+        eventually(lambda: conditions(target) == {"standby_differs"})
+
+    def test_slips_change_nothing(self):
+        source, target = self.pair()
+        source.client().write(put(b"a"))
+        self.refuses(standby(target, "status"), 2, "is no standby")
+        self.refuses(standby(target, "run"), 64, "--from URL is missing")
+        self.refuses(standby(target, "status", "--force"), 64, "is for 'standby promote'")
+        self.refuses(standby(source, "status"), 2, source.address())
+        target.client().write(put(b"own"))
+        self.refuses(standby(target, "run", "--from", source.urls(), "--overwrite"), 2, "has 1 key")
+        target.client().write(delete(b"own"))
+        self.refuses(standby(target, "run", "--from", source.urls()), 2, "Revisions never go back")
+        self.refuses(standby(target, "run", "--from", target.urls()), 2, "is the standby itself")
+        self.assertEqual(target.client().write(put(b"own")), 4)
+
+    def test_a_backup_keeps_the_standby(self):
+        source, target = self.pair()
+        source.client().fill(500)
+        self.end(self.following(source, target))
+        quorumd("--endpoint", target.url(), "snapshot", "save", target.folder / "own")
+        target.ctl("snapshot", "save", target.folder / "etcd")
+        for backup in ("own", "etcd"):
+            with contextlib.closing(Cluster("restored", 1, start=False)) as c:
+                c.start(0)
+                eventually(lambda: c.healthy(0))
+                load = run([QUORUMD, "--socket", c.file("n1.sock"), "keyspace", "create", "t", "--from", str(target.folder / backup)], check=False)
+                self.assertIn("has a standby", load.stderr)
+                c.stop(0)
+                os.rename(c.file("n1"), c.file("empty"))
+                quorumd("snapshot", "restore", target.folder / backup, "--config", c.file("n1.yaml"))
+                c.start(0)
+                eventually(lambda: c.healthy(0))
+                self.assertIn("is a standby", c.cli(0, "put", "a", "b", check=False).stderr)
+                c.urls = lambda c=c: c.client(0)
+                revision = source.client().write(put(backup.encode()))
+                self.assertNotIn("copying", self.end(self.following(source, c)))
+                self.assertTrue(keys_at(source.client(), revision) == keys_at(Client(c.client(0)), revision))
+
+
+class Promotion(StandbyTest):
+    def test_it_waits_for_the_stop_of_etcd_and_can_be_aborted(self):
+        source, target = self.pair()
+        a, b = source.client(), target.client()
+        lease = lock(a, 0, 2)
+        a.write(put(b"a"))
+        running = self.following(source, target)
+        keep_alive = threading.Thread(target=self.keep_alive, args=(a, lease, running), daemon=True)
+        keep_alive.start()
+        for _ in range(2):
+            asking = subprocess.Popen(standby(target, "promote"), stderr=subprocess.PIPE, text=True)
+            eventually(lambda: state(target)["state"] == "awaits_stop")
+            self.assert_refused(lambda: a.write(put(b"x")), "corrupt")
+            self.assert_refused(lambda: b.write(put(b"x")), "is a standby")
+            self.assertIn("following", run(standby(target, "promote", "--abort")).stdout)
+            self.assertIn("was aborted", asking.communicate(timeout=PATIENCE)[1])
+            a.write(put(b"x"))
+            self.assert_exact(source, target)
+        self.promote(source, target)
+        self.refuses(standby(target, "promote", "--abort"), 2, "stays fenced")
+        eventually(lambda: lease not in leases_of(b))  # its time runs from now on
+
+    @staticmethod
+    def keep_alive(client, lease, running):
+        while running.poll() is None:
+            with contextlib.suppress(grpc.RpcError):
+                list(client.leases.LeaseKeepAlive(iter([rpc.LeaseKeepAliveRequest(ID=lease)]), timeout=1))
+            time.sleep(0.3)
+
+    def test_a_second_standby_is_not_promoted(self):
+        for kind in (ETCD, AS_ETCD):
+            source, target = self.pair(kind)
+            second = self.cluster(AS_ETCD).start()
+            source.client().write(put(b"a"))
+            for c in (target, second):
+                self.following(source, c)
+            with subprocess.Popen(standby(target, "promote"), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as asking:
+                eventually(lambda: state(target)["state"] in ("awaits_stop", "promoted"))
+                asking.kill()
+            self.refuses(standby(second, "promote"), 2, "the promotion was aborted")
+            self.assertRaises(grpc.RpcError, source.client().write, put(b"x"))
+            self.assertRaises(grpc.RpcError, second.client().write, put(b"x"))
+
+    def test_force_needs_a_lost_source_and_bumps_the_revision(self):
+        source, target = self.pair()
+        lease = lock(source.client(), 0, 300)
+        self.following(source, target)
+        self.refuses(standby(target, "promote", "--force"), 2, "the source still answers")
+        source.kill(0)
+        eventually(lambda: not state(target)["replicator"])
+        run(standby(target, "promote", "--force"))
+        b = target.client()
+        self.assertEqual((b.write(put(b"x")), b.lease(lease)[0]), (1_000_000_003, 300))
+        self.assert_refused(lambda: b.range(key=b"x", revision=2), "compacted")
+
+    def test_kills_and_aborts_at_any_moment_never_leave_two_writable_stores(self):
+        source, target = self.pair(AS_ETCD)
+        dice = random.Random(int(os.environ.get("SEED", 1)))
+        writer = Writer(source.address(), target.address())
+        # Slow lines stretch a promotion, so that kills hit each of its steps.
+        slow = {c: self.enterContext(contextlib.closing(SlowLine(c, 0.01))) for c in (source, target)}
+        running = self.following(slow[source], target, revision=1)
+        for _ in range(int(os.environ.get("ROUNDS", 12))):
+            writer.advances()
+            eventually(lambda: not state(target)["blockers"])
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                asking = pool.submit(run, standby(target, "promote"), check=False, timeout=100)
+                eventually(lambda: state(target)["state"] != "following" or asking.done(), pause=0)
+                time.sleep(dice.random() * 1.2)
+                running.send_signal(signal.SIGSTOP)  # it continues later, with what it knew
+                paused, running = running, self.replicator(slow[source], target)
+                time.sleep(dice.random() * 0.3)
+                if dice.random() < 0.5:
+                    self.end(running)
+                    running = self.replicator(slow[source], target)
+                if dice.random() < 0.5:
+                    run(standby(target, "promote", "--abort"), check=False)
+                paused.send_signal(signal.SIGCONT)
+                asking.result()
+            time.sleep(0.2)
+            self.end(paused)
+            if state(target)["state"] == "promoted":
+                source, target = target, source
+                self.end(running)
+                running = self.following(slow[source], target, revision=source.client().revision())
+            else:
+                run(standby(target, "promote", "--abort"))
+        writer.check(self, source.client())
+        self.assert_exact(source, target)
+
+    def test_users_and_their_passwords_come_along_over_tls(self):
+        source, target = self.cluster(ETCD).secure().start(), self.cluster(AS_ETCD).start()
+        for line in ("user add root:sesame", "user grant-role root root", "role add app", "user add app:secret",
+                     "role grant-permission app readwrite app/ --prefix", "user grant-role app app", "role add reader",
+                     "role grant-permission reader read \x01 --from-key", "put app/a 1", "put hidden 2", "auth enable"):
+            source.ctl(*line.split(" "))
+        access = [option.replace("--", "--from-") for option in source.access]
+        root = ("--user", "root:sesame")
+        self.replicator(source, target, *access, "--from-user=root:sesame")
+        reaches(target, 3, *root)
+        self.assertIn("names no user", quorumd("--endpoint", target.url(), "get", "hidden", "--stale", check=False).stderr)
+        source.ctl("user", "passwd", "app", "--interactive=false", stdin="newer\n")
+        self.promote(source, target, *root)
+        app = ("--endpoint", target.url(), "--user", "app:newer")
+        quorumd(*app, "put", "app/b", "3")
+        self.assertIn("permission denied", quorumd(*app, "get", "hidden", check=False).stderr)
+
+
+class Tenants(StandbyTest):
+    def test_a_tenant_moves_to_a_second_cluster_and_back(self):
+        old, new = (self.enterContext(contextlib.closing(Cluster(name, 3, STEADY, ip_offset=n))) for n, name in enumerate(("old", "new")))
+
+        def blue(c, *words, **how):
+            return run([QUORUMD, "--endpoint", c.endpoints(), "--keyspace=blue", *words], **how)
+        for c in (old, new):
+            c.urls = c.endpoints
+            run([QUORUMD, "--socket", c.file("n1.sock"), "keyspace", "create", "blue", "--open"])
+        blue(old, "import", "-", stdin="".join(f"k{n}\t{n}\n" for n in range(5000)))
+        lease = json.loads(blue(old, "lease", "grant", "600", "-w", "json").stdout)["id"]
+        blue(old, "put", "leased", "1", f"--lease={lease}")
+        for source, target in ((old, new), (new, old)):
+            running = self.replicator(source, target, "--keyspace=blue", "--from-keyspace=blue")
+            revision = json.loads(blue(source, "put", source.name, "was here", "-w", "json").stdout)["revision"]
+            reaches(target, revision, "--keyspace=blue")
+            before = blue(source, "get", "", "--prefix", "-w", "json").stdout
+            blue(target, "standby", "promote")
+            self.assertEqual(running.wait(PATIENCE), 0)
+            self.assertEqual("copying" in self.end(running), target is new)
+            self.assertTrue(json.loads(blue(target, "get", "", "--prefix", "-w", "json").stdout) == json.loads(before))
+            self.assertIn("is a standby", blue(source, "put", "late", "1", check=False).stderr)
+            self.assertIn("is a standby", blue(source, "lease", "keep-alive", str(lease), "--once", check=False).stderr)
+            blue(target, "lease", "keep-alive", str(lease), "--once")
+            source.cli(0, "put", "default", "is not touched")
+        for c in (old, new):
+            c.cli(0, "status", "--verify")
+
+
+if __name__ == "__main__":
+    unittest.main()
