@@ -215,7 +215,7 @@ cmd_fuzz() {
 supported=(678e1d3aa740 8e6462795e1b 00d03fd1f7d5 841cfbf20a3a bf626d0294b9 83e178f99b12 45e7d292c16c
   ff542273a09b b3f61a71aa7a aeb7bf4793f6 e9ec57df18d8 411709e7bbde 81596dde04a0 d89897fa0c94 21a79944c3ac
   c4d68af6ff4f 89bdbf01052f 7d0ebcf4e02f 75c9ec1d1ef2 d86e5838d62b 0a102b0d50f2 dd643efd953e
-  d6917b41c8df 0edd38965ddf 87ff79c122b2)
+  d6917b41c8df 0edd38965ddf 87ff79c122b2 93722afdf5c1)
 
 cmd_upgrade() {
   local name commit

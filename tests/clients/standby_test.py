@@ -2,12 +2,15 @@
 
 import concurrent.futures
 import contextlib
+import glob
 import itertools
 import json
 import os
 import random
+import shutil
 import signal
 import subprocess
+import tarfile
 import threading
 import time
 import unittest
@@ -317,6 +320,27 @@ class Following(StandbyTest):
                 revision = source.client().write(put(backup.encode()))
                 self.assertNotIn("copying", self.end(self.following(source, c)))
                 self.assertTrue(keys_at(source.client(), revision) == keys_at(Client(c.client(0)), revision))
+
+    def test_the_standbys_of_earlier_versions_open(self):
+        fixtures = glob.glob(os.path.join(os.path.dirname(__file__), "../cluster/fixtures/*-standby.tgz"))
+        self.assertTrue(fixtures)
+        for fixture, is_restored in itertools.product(fixtures, (False, True)):
+            with contextlib.closing(Cluster("fixture", 1, start=False)) as c, tarfile.open(fixture) as packed:
+                packed.extractall(c.folder)
+                c.start(0)
+                if is_restored:
+                    eventually(lambda: c.healthy(0))
+                    c.stop(0)
+                    shutil.rmtree(c.file("n1"))
+                    quorumd("snapshot", "restore", c.file("backup.snap"), "--config", c.file("n1.yaml"))
+                    c.start(0)
+                eventually(lambda: c.healthy(0))
+                c.urls = c.endpoints
+                self.assertEqual((state(c)["state"], state(c)["revision"]), ("following", 4 if is_restored else 5))
+                b = Client(c.client(0))
+                self.assertEqual([(kv.key, kv.mod_revision) for kv in keys_at(b, 4)], [(b"copied", 2), (b"deleted", 4), (b"leased", 3)])
+                self.assertEqual([b.lease(n) for n in leases_of(b)], [(600, [b"leased"])])
+                self.assert_refused(lambda b=b: b.write(put(b"x")), "is a standby")
 
 
 class Promotion(StandbyTest):
