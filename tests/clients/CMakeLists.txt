@@ -11,7 +11,8 @@ foreach(client advice advisories as_etcd certificates console differential etcd3
                hotstuff_recovery
                packing paused_calls peak_memory runbooks
                keyspace_routes sites_accept sites_returns
-               second_year sites sites_fleet sites_history sites_limits sites_line situations slips standby starts strangers system_calls takeover tls users)
+               second_year sites sites_fleet sites_history sites_limits sites_line situations slips standby standby_kubernetes
+               starts strangers system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
     LABELS "cluster;long" TIMEOUT 300 SKIP_RETURN_CODE 77

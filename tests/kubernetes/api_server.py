@@ -20,10 +20,10 @@ class ApiServer:
         self.process = None
         (store.folder / "tokens").write_text("token,admin,1,system:masters\n")
 
-    def start(self, *more):
+    def start(self, *more, servers=None):
         """Without its watch cache, every list and watch reaches the store. Flags in `more` override those below."""
         s, tls = self.store, self.tls
-        flags = f"""--etcd-servers={s.urls()} --etcd-cafile={tls}/ca.crt --etcd-certfile={tls}/root.crt
+        flags = f"""--etcd-servers={servers or s.urls()} --etcd-cafile={tls}/ca.crt --etcd-certfile={tls}/root.crt
             --etcd-keyfile={tls}/root.key --etcd-compaction-interval=15s --watch-cache=false --event-ttl=5s
             --bind-address={s.ip} --secure-port={self.port} --tls-cert-file={tls}/root.crt
             --tls-private-key-file={tls}/root.key --token-auth-file={s.folder}/tokens --service-account-issuer=trial
@@ -32,6 +32,23 @@ class ApiServer:
         with open(s.folder / "apiserver.log", "ab") as log:
             self.process = subprocess.Popen([f"{self.programs}/kube-apiserver", *flags.split(), *more], stdout=log, stderr=log)
         eventually(lambda: self.ask("GET", "/readyz") and self.ask("GET", "/api/v1/namespaces/default"), patience=120)
+
+    def start_controllers(self, cleanup, *flags):
+        """Returns the processes of the controller manager and the scheduler. The ExitStack `cleanup` ends them."""
+        config = self.store.folder / "kubeconfig"
+        config.write_text(json.dumps({
+            "apiVersion": "v1", "kind": "Config", "current-context": "c", "users": [{"name": "u", "user": {"token": "token"}}],
+            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
+            "clusters": [{"name": "c", "cluster": {"server": f"https://{self.store.ip}:{self.port}",
+                                                   "certificate-authority": f"{self.tls}/ca.crt"}}]}))
+        processes = []
+        for name in ("kube-controller-manager", "kube-scheduler"):
+            log = cleanup.enter_context(open(self.store.folder / f"{name}.log", "wb"))
+            processes.append(cleanup.enter_context(subprocess.Popen(
+                [f"{self.programs}/{name}", f"--kubeconfig={config}", "--secure-port=0", *flags],
+                stdout=log, stderr=log, env={"NO_PROXY": "*"})))
+            cleanup.callback(processes[-1].kill)
+        return processes
 
     def kill(self):
         self.process.kill()

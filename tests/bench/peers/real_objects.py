@@ -162,21 +162,6 @@ class Kubelets:
             time.sleep(2)
 
 
-def start_controllers(server: ApiServer, cleanup: contextlib.ExitStack) -> None:
-    config = server.store.folder / "kubeconfig"
-    config.write_text(json.dumps({
-        "apiVersion": "v1", "kind": "Config", "current-context": "c", "users": [{"name": "u", "user": {"token": "token"}}],
-        "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
-        "clusters": [{"name": "c", "cluster": {"server": f"https://{server.store.ip}:{server.port}",
-                                               "certificate-authority": f"{server.tls}/ca.crt"}}]}))
-    for name in ("kube-controller-manager", "kube-scheduler"):
-        log = cleanup.enter_context(open(server.store.folder / f"{name}.log", "wb"))
-        process = cleanup.enter_context(subprocess.Popen(
-            [f"{server.programs}/{name}", f"--kubeconfig={config}", "--secure-port=0", "--leader-elect=false", "--kube-api-qps=200"],
-            stdout=log, stderr=log, env={"NO_PROXY": "*"}))
-        cleanup.callback(process.kill)
-
-
 def run_workloads(server: ApiServer) -> None:
     """Creates the Deployments, and then rolls out a new version of every second one."""
     kubelets = Kubelets(server)
@@ -215,7 +200,7 @@ def main() -> None:
     with contextlib.ExitStack() as cleanup:
         cleanup.callback(server.kill)
         server.start("--etcd-compaction-interval=0", "--watch-cache=true", "--event-ttl=1h")
-        start_controllers(server, cleanup)
+        server.start_controllers(cleanup, "--leader-elect=false", "--kube-api-qps=200")
         run_workloads(server)
     save_versions(store, arguments.file)
 
