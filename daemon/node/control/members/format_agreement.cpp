@@ -71,9 +71,11 @@ void format_agreement::maintain(const roster& members, std::size_t groups) {
 /// lets them. Their size alone proves nothing, because the limit may have been lowered.
 bool format_agreement::has_outgrown_plain(bool is_replayed) {
   const std::uint64_t bytes = budget_.plain_bytes();
-  const bool is_same_limit = std::exchange(capacity_bytes_, budget_.capacity_bytes()) == budget_.capacity_bytes();
-  least_plain_bytes_ = is_replayed && is_same_limit ? std::min(least_plain_bytes_, bytes) : bytes;
-  return bytes - bytes / 8 > std::max(capacity_bytes_, least_plain_bytes_); // the eighth is for writes in flight
+  const std::uint64_t capacity = budget_.capacity_bytes();
+  // A size from during the replay is no measure for the growth afterwards.
+  const bool is_comparable = std::exchange(capacity_bytes_, is_replayed ? capacity : 0) == capacity && is_replayed;
+  least_plain_bytes_ = is_comparable ? std::min(least_plain_bytes_, bytes) : bytes;
+  return bytes - bytes / 8 > std::max(capacity, least_plain_bytes_); // the eighth is for writes in flight
 }
 
 /// Whether the stores of all groups have at least their size from before the start.
