@@ -248,7 +248,8 @@ class mirroring {
     const bool may_have_lost_keys = at != m.revision && !has_in_its_past(m);
     for (pair_walk p(source_, at, copy_.keys(), copy_.revision()); !p.done(); p.next()) {
       const auto* wanted = p.wanted();
-      if (wanted == nullptr && may_have_lost_keys)
+      // A later key is a client's. The next write objects to that.
+      if (wanted == nullptr && may_have_lost_keys && p.there()->mod_revision() <= copy_.marked_at())
         throw objection{"the source lacks the copy's key " + copy_.keys().prefix() + std::string(p.name()) +
                         ", and has compacted its history. Either it was deleted, or the source was restored from a "
                         "backup and the copy holds the only version"};
