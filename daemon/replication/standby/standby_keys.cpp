@@ -44,8 +44,8 @@ void standby_keys::copy_page() {
   note_anchor(records);
   std::vector<std::vector<kv::source_record>> runs = in_steps(records);
   if (runs.empty()) runs.emplace_back();
-  for (std::vector<kv::source_record>& run : runs)
-    target_.send(kv::steps::copy_keys{.records = std::move(run), .is_last = !page.more() && &run == &runs.back()});
+  for (std::size_t i = 0; i < runs.size(); ++i)
+    target_.send(kv::steps::copy_keys{.records = std::move(runs[i]), .is_last = !page.more() && i + 1 == runs.size()});
   if (!target_.is_copying()) pages_.reset();
 }
 
