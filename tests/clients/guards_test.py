@@ -34,7 +34,7 @@ class Guards(unittest.TestCase):
 
     def guard(self):
         for line in ("user add root:sesame", "user add none:none", "auth enable"):
-            self.admin(*line.split())
+            self.admin(*line.split(), "--timeout=30s")  # hashing a password is slow on a busy machine
 
     def open(self, i, path, body=None, timeout=10):
         data = None if body is None else json.dumps(body).encode()
