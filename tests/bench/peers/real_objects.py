@@ -11,7 +11,6 @@ import json
 import pathlib
 import random
 import struct
-import subprocess
 import time
 import uuid
 from typing import Any
