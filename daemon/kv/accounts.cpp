@@ -406,6 +406,8 @@ void accounts::end_tokens() {
 }
 
 void accounts::replace(accounts other) {
+  for (const auto& [digest, t] : tokens_.all())
+    if (other.enabled_ && other.by_entry_.contains(t.user)) (void)other.restore(item_of(digest, t));
   other.losses_ = losses_ + 1;
   *this = std::move(other);
 }

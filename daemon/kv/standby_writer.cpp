@@ -18,6 +18,9 @@ namespace {
 /// etcd's snapshots need each place once.
 constexpr std::uint32_t first_copied_sub = std::uint32_t{1} << 31;
 
+/// The puts of one revision come from one request, and etcd advises against more than 10 MiB.
+constexpr std::uint64_t staged_puts_bytes_max = std::uint64_t{32} << 20;
+
 /// A user is known by the entry that added it. Users of one step need more numbers, and no log reaches these.
 log_index first_user_of(log_index step) {
   return log_index((std::uint64_t{1} << 61) + (hash_of(std::array{step.value()}) >> 4));
@@ -72,6 +75,7 @@ standby_writer::running standby_writer::run(const steps::begin_copy& b) {
     QUORUMD_INVARIANT(well, "a deletion without previous values has a small answer");
     store_.complete(store_.making_);
   }
+  if (state_.is_active()) store_.timelines_.replace_past(b.at); // its source may have lost writes
   standby_head& head = state_.head_to_change();
   head.phase = standby_phase::copying;
   head.copied_to.clear();
@@ -207,6 +211,9 @@ standby_writer::running standby_writer::run(const steps::replay& r) {
 
 standby_writer::running standby_writer::run(const steps::stage& s) {
   if (!state_.may_stage(s.records, store_.current_)) co_return step_outcome::misplaced;
+  // A full store takes deletions too, so the quota does not bound them. They are smaller than their keys' records.
+  const std::uint64_t staged = state_.staged_bytes();
+  if (staged > store_.stored_bytes() - staged + staged_puts_bytes_max) co_return step_outcome::misplaced;
   state_.stage(s.records);
   co_return step_outcome::applied;
 }
@@ -290,7 +297,10 @@ standby_writer::running standby_writer::run(const steps::set_accounts& s) {
   for (log_index id = first_user_of(store_.beginning_); const auth_command& c : s.commands) {
     if (!slice.spend()) co_await slice.pause();
     id = id.next();
-    if (!made.apply(id, store_.sessions_.now_ms(), c)) co_return step_outcome::differs;
+    const auto* const added = std::get_if<add_user>(&c.what);
+    const accounts::user* const known = added != nullptr ? store_.accounts_.find_user(added->name) : nullptr;
+    const bool stays = known != nullptr && known->password == added->password; // with its tokens and watches
+    if (!made.apply(stays ? known->added : id, store_.sessions_.now_ms(), c)) co_return step_outcome::differs;
   }
   store_.accounts_.replace(std::move(made));
   co_return step_outcome::applied;

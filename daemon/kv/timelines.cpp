@@ -34,7 +34,8 @@ timeline timelines::naming(revision r) const {
 ancestry timelines::trace(history_point p, revision current) const {
   using enum ancestry::verdict;
   ancestry found{.is = unknown, .fork = newest() ? list_.back().first.prev() : revision(), .present = of(current)};
-  if (!p.timeline) return found;
+  const bool is_replaced = list_.size() > 1 && !list_[0].id && p.at < list_[1].first.prev();
+  if (!p.timeline || is_replaced) return found;
   if (const auto its = std::ranges::find(list_.rbegin(), list_.rend(), p.timeline, &timeline::id);
       its != list_.rend()) {
     found.fork = its == list_.rbegin() ? current : std::prev(its)->first.prev();

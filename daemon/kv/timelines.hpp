@@ -62,6 +62,9 @@ class timelines {
   /// Drops the timelines that began at a later revision of the store.
   void cut_after(revision last);
 
+  /// Another history has replaced the one up to `current`. No earlier point is in the store's past any more.
+  void replace_past(revision current) { list_ = {{{}, revision(2)}, {newest(), current.next()}}; }
+
   /// Oldest first.
   [[nodiscard]] const std::vector<timeline>& all() const { return list_; }
   [[nodiscard]] timeline_id newest() const { return list_.empty() ? timeline_id() : list_.back().id; }

@@ -269,6 +269,31 @@ TEST_CASE("a new copy waits for the readers of the old one") {
   CHECK(m.s.history_floor() == revision(21));
 }
 
+TEST_CASE("after a new copy, no earlier point is in the store's past, although the same leader goes on") {
+  machine m;
+  const timeline_id leader(7);
+  m.s.begin_timeline(leader);
+  make_standby(m);
+  const auto verdict_on = [&](std::uint64_t at) {
+    return m.s.timelines().trace({leader, revision(at)}, m.s.current()).is;
+  };
+  CHECK(verdict_on(10) == ancestry::verdict::own);
+  take_step(m, steps::begin_copy{revision(20)});
+  m.s.begin_timeline(leader);
+  CHECK(verdict_on(10) == ancestry::verdict::unknown);
+  CHECK(verdict_on(20) == ancestry::verdict::own);
+  CHECK(timelines::is_sound(m.s.timelines().all(), m.s.current()));
+}
+
+TEST_CASE("staged deletions are bounded, although no quota counts them") {
+  machine m;
+  make_standby(m);
+  const std::string key(1 << 20, 'k');
+  int parts = 0;
+  while (parts != 100 && take_step(m, steps::stage{{{.key = key, .mod = revision(11)}}}) == "r10: applied") ++parts;
+  CHECK(parts == 32);
+}
+
 TEST_CASE("a forced promotion skips revisions, and a fence keeps them") {
   machine m;
   make_standby(m);

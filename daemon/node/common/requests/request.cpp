@@ -45,8 +45,7 @@ bool may_grow(const kv::txn& t) {
 bool may_grow(const kv::standby_step& s) {
   if (const auto* l = std::get_if<kv::steps::set_leases>(&s.what))
     return std::ranges::any_of(l->leases, [](const kv::source_lease& one) { return one.ttl_s > 0; });
-  return std::holds_alternative<kv::steps::stage>(s.what) ||
-         !std::ranges::all_of(s.records(), &kv::source_record::deletion);
+  return !std::ranges::all_of(s.records(), &kv::source_record::deletion);
 }
 
 bool answers_much(const std::vector<kv::operation>& list);
