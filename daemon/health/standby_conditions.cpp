@@ -12,7 +12,8 @@ condition condition_of_standby(const std::string& keyspace, const kv::standby_he
   condition c{.code = name_of(code::standby),
               .subject = keyspace,
               .title = "The keyspace " + keyspace + " is a standby",
-              .text = "It takes no writes. Its source is " + phrases::plain_line(r.source) + ".",
+              .text =
+                  "The keyspace " + keyspace + " takes no writes. Its source is " + phrases::plain_line(r.source) + ".",
               .advice = "Promote it when its clients should move here.",
               .commands = {"quorumd " + selection + "standby status"}};
   if (r.has_stopped()) {
@@ -21,7 +22,11 @@ condition condition_of_standby(const std::string& keyspace, const kv::standby_he
     c.title = "The standby " + keyspace + " has stopped";
     c.text = "Its replicator says: " + phrases::plain_line(r.trouble_text) + ".";
     c.advice = "It may hold the only copy of some writes. Save a snapshot before you overwrite it.";
-  } else if (r.reported_ms != 0 && r.as_of_ms < now_ms && now_ms - r.as_of_ms > standby_lag_ms_max) {
+  } else if (r.reported_ms == 0) {
+    c.text = "The keyspace " + keyspace + " has moved to " + phrases::plain_line(r.source) +
+             ". It takes no writes, and its reads and watches are stale.";
+    c.advice = "Move its clients. Then let it follow with 'quorumd standby run', or delete it.";
+  } else if (r.as_of_ms < now_ms && now_ms - r.as_of_ms > standby_lag_ms_max) {
     c.code = name_of(code::standby_lagging);
     c.how = severity::threatens;
     c.title = "The standby " + keyspace + " lags";

@@ -9,6 +9,7 @@ import os
 import random
 import shutil
 import signal
+import socket
 import subprocess
 import tarfile
 import threading
@@ -18,6 +19,8 @@ import unittest
 from cluster import PATIENCE, QUORUMD, STEADY, Cluster, eventually, freeze, run
 from etcd_like import ALL, AS_ETCD, ETCD, Client, EtcdLikeTest, delete, grpc, put, quorumd, rpc
 from mirror_rig import SlowLine, back_up, leases_of, lock, restore
+
+OFFSETS = itertools.count(2)
 
 
 def standby(target, *words):
@@ -60,9 +63,9 @@ def conditions(target):
 class Writer(threading.Thread):
     """Writes unique keys at whichever cluster takes them, and notes each acknowledged one with its revision."""
 
-    def __init__(self, *addresses):
+    def __init__(self, *addresses, prefix=b"w/"):
         super().__init__(daemon=True)
-        self.addresses, self.acknowledged, self.ends = addresses, [], threading.Event()
+        self.addresses, self.prefix, self.acknowledged, self.ends = addresses, prefix, [], threading.Event()
         self.start()
 
     def run(self):
@@ -72,7 +75,8 @@ class Writer(threading.Thread):
             if self.ends.wait(0.002):
                 return
             try:
-                self.acknowledged.append((b"w/%d" % n, client.write(put(b"w/%d" % n), put(b"last", b"%d" % n))))
+                key = b"%s%d" % (self.prefix, n)
+                self.acknowledged.append((key, client.write(put(key), put(b"last", b"%d" % n))))
             except grpc.RpcError:
                 client = Client(next(clients))
 
@@ -86,7 +90,7 @@ class Writer(threading.Thread):
         self.join()
         revisions = [revision for _, revision in self.acknowledged]
         test.assertEqual(revisions, sorted(set(revisions)), "two stores took writes")
-        there = {kv.key: kv.mod_revision for kv in client.range(key=b"w/", range_end=b"w0").kvs}
+        there = {kv.key: kv.mod_revision for kv in client.range(key=self.prefix, range_end=self.prefix[:-1] + b"0").kvs}
         test.assertEqual([pair for pair in self.acknowledged if there.get(pair[0]) != pair[1]], [])
 
 
@@ -126,6 +130,23 @@ class StandbyTest(EtcdLikeTest):
         if since is not None:
             self.assertTrue(keys_at(a, since) == keys_at(b, since))
             self.assertTrue(events_between(a, since + 1, last) == events_between(b, since + 1, last))
+
+    def restored_copy(self, backup):
+        c = self.enterContext(contextlib.closing(Cluster("restored", 1, start=False, ip_offset=next(OFFSETS))))
+        c.urls = c.endpoints
+        c.start(0)  # it writes the configuration
+        eventually(lambda: c.healthy(0))
+        c.stop(0)
+        shutil.rmtree(c.file("n1"))
+        quorumd("snapshot", "restore", backup, "--config", c.file("n1.yaml"))
+        c.start(0)
+        eventually(lambda: c.healthy(0))
+        return c
+
+    def begin_promotion(self, target, *options):
+        """Returns when the standby waits for the stop of etcd."""
+        self.addCleanup(self.end, subprocess.Popen(standby(target, "promote", *options), stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+        eventually(lambda: state(target, *options)["state"] == "awaits_stop")
 
     def assert_refused(self, call, text):
         with self.assertRaises(grpc.RpcError) as refusal:
@@ -343,6 +364,90 @@ class Following(StandbyTest):
                 self.assert_refused(lambda b=b: b.write(put(b"x")), "is a standby")
 
 
+class Limits(StandbyTest):
+    def small_pair(self):
+        source, target = self.cluster(ETCD).start(), self.cluster(AS_ETCD, flags=["--quota-backend-bytes=8388608"]).start()
+        return source, target, source.client()
+
+    def test_a_full_standby_says_so_and_follows_again_when_it_fits(self):
+        source, target, a = self.small_pair()
+        a.write(put(b"a"))
+        self.following(source, target)
+        for n in range(20):
+            a.write(put(b"large/%d" % n, os.urandom(1_000_000)))
+        eventually(lambda: "is full" in "".join(state(target)["blockers"]) and state(target)["lag_ms"] > 6000)
+        self.assertGreater(state(target)["lag_revisions"], 0)
+        self.refuses(standby(target, "promote", "--force"), 2, "the source still answers")
+        a.write(delete(b"large/", b"large0"))
+        a.compact(a.write(put(b"a")))
+        self.assert_exact(source, target)
+
+    def test_a_standby_that_fills_up_during_a_promotion_opens_its_source_again(self):
+        source, target, a = self.small_pair()
+        a.write(put(b"a"))
+        running = self.following(source, target)
+        freeze(running)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            asking = pool.submit(run, standby(target, "promote"), check=False)
+            eventually(lambda: state(target)["state"] == "promoting")
+            for n in range(12):
+                a.write(put(b"large/%d" % n, os.urandom(1_000_000)))
+            running.send_signal(signal.SIGCONT)
+            self.assertIn("aborted: the standby is full", asking.result().stderr)
+        a.write(put(b"a"))
+
+    def test_a_nearly_full_standby_follows_the_deletion_of_all_keys(self):
+        source, target, a = self.small_pair()
+        a.fill(44_000)
+        self.following(source, target)
+        since = a.revision()
+        a.write(delete(b"k/", b"k0"))
+        self.assertEqual(reaches(target, since + 1)["keys"], 0)
+
+    def test_the_longest_keys_are_verified(self):
+        source, target = self.pair()
+        for key in (b"a", b"b", b"c"):
+            source.client().write(put(key * 1_100_000))
+        self.following(source, target)
+        eventually(lambda: state(target)["verified_revision"])
+
+    def test_a_value_that_is_too_large_is_an_obstacle_and_costs_no_key(self):
+        for size, text in ((9 << 20, "the key large with its value is larger"), (26 << 20, "a value after revision 2 is too large")):
+            source, target = self.cluster(ETCD, flags=["--max-request-bytes=33554432"]).start(), self.cluster(AS_ETCD).start()
+            source.client().write(put(b"a"))
+            self.following(source, target)
+            source.client().write(put(b"large", bytes(size)))
+            eventually(lambda c=target, text=text: text in "".join(state(c)["blockers"]))
+            self.assertEqual(state(target)["keys"], 1)
+
+
+class Users(StandbyTest):
+    def test_authentication_follows_the_source_and_unchanged_users_keep_their_tokens(self):
+        source, target = self.pair()
+        for line in ("user add root:sesame", "user grant-role root root", "user add app:secret", "put a 1"):
+            source.ctl(*line.split(" "))
+        self.following(source, target, "--from-user=root:sesame")
+        source.ctl("auth", "enable")
+        eventually(lambda: "names no user" in quorumd("--endpoint", target.url(), "get", "a", "--stale", check=False).stderr)
+        self.refuses(standby(target, "status"), 2, "A standby has its source's users")
+        b, root = target.client(), ("--user", "root:sesame")
+        token = rpc.AuthStub(b.channel).Authenticate(rpc.AuthenticateRequest(name="root", password="sesame")).token
+        source.ctl(*root, "user", "grant-role", "app", "root")
+        eventually(lambda: quorumd("--endpoint", target.url(), "--user", "app:secret", "get", "a", "--stale"))
+        self.assertEqual(rpc.KVStub(b.channel).Range(rpc.RangeRequest(key=b"a", serializable=True), metadata=[("token", token)]).count, 1)
+
+    def test_a_source_without_authentication_leaves_that_of_the_standby_on(self):
+        source, target = self.pair()
+        source.ctl("role", "add", "leftover")
+        source.ctl("put", "a", "1")
+        for line in ("user add root:own", "user grant-role root root", "auth enable"):
+            target.ctl(*line.split(" "))
+        self.replicator(source, target, "--user=root:own")
+        reaches(target, 2, "--user=root:own")
+        self.promote(source, target, "--user=root:own")
+        self.assertIn("names no user", quorumd("--endpoint", target.url(), "get", "a", check=False).stderr)
+
+
 class Promotion(StandbyTest):
     def test_it_waits_for_the_stop_of_etcd_and_can_be_aborted(self):
         source, target = self.pair()
@@ -372,6 +477,75 @@ class Promotion(StandbyTest):
                 list(client.leases.LeaseKeepAlive(iter([rpc.LeaseKeepAliveRequest(ID=lease)]), timeout=1))
             time.sleep(0.3)
 
+    def test_the_fence_outlasts_an_alarm_for_space_and_new_users_still_come_along(self):
+        source, target = self.pair()
+        a = source.client()
+        a.write(put(b"a"))
+        self.following(source, target)
+        self.begin_promotion(target)
+        for action in (rpc.AlarmRequest.ACTIVATE, rpc.AlarmRequest.DEACTIVATE):
+            rpc.MaintenanceStub(a.channel).Alarm(rpc.AlarmRequest(action=action, memberID=1, alarm=rpc.NOSPACE))
+            self.assert_refused(lambda: a.write(delete(b"a")), "corrupt")
+        source.ctl("role", "add", "late")
+        eventually(lambda: "late" in quorumd("--endpoint", target.url(), "role", "list").stdout)
+        run(standby(target, "promote", "--abort"))
+        self.assertEqual(source.ctl("alarm", "list").stdout, "")
+        a.write(delete(b"a"))
+
+    def test_a_frozen_member_with_tls_has_not_stopped(self):
+        source, target = self.cluster(ETCD).secure().start(), self.cluster(AS_ETCD).start()
+        source.ctl("put", "a", "1")
+        self.following(source, target, *(option.replace("--", "--from-") for option in source.access), revision=2)
+        self.begin_promotion(target)
+        self.refuses(standby(target, "promote", "--force"), 2, "the source still answers")
+        freeze(source.processes[0])
+        eventually(lambda: state(target)["lag_ms"] > 6000)
+        self.assertEqual(state(target)["state"], "awaits_stop")
+        source.kill(0)
+        eventually(lambda: state(target)["state"] == "promoted")
+
+    def test_a_member_that_stops_gracefully_serves_no_read_after_the_opening(self):
+        source, target = self.pair()
+        a = source.client()
+        a.write(put(b"a"))
+        self.following(source, target)
+        with socket.create_connection((source.ip, source.port)) as watcher:  # etcd waits for it, and serves the others
+            body = b'{"create_request":{"key":"YQ=="}}'
+            watcher.sendall(b"POST /v3/watch HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n%s" % (source.ip.encode(), len(body), body))
+            watcher.recv(1000)
+            run(standby(target, "promote", f"--stop-source=kill {source.processes[0].pid}"))
+            self.assertRaises(grpc.RpcError, a.pairs)
+
+    def test_a_lifted_fence_aborts_it_although_a_log_in_is_slow(self):
+        source, target = self.cluster(ETCD, flags=["--bcrypt-cost=12"]).start(), self.cluster(AS_ETCD).start()
+        for line in ("user add root:sesame", "user grant-role root root", "put a 1", "auth enable"):
+            source.ctl(*line.split(" "))
+        self.replicator(source, target, "--from-user=root:sesame")
+        root = ("--user", "root:sesame")
+        reaches(target, 2, *root)
+        self.begin_promotion(target, *root)
+        source.ctl(*root, "alarm", "disarm")
+        source.ctl(*root, "put", "a", "2")
+        self.assertIn("lifted the fence", reaches(target, 3, *root)["trouble"])
+
+    def test_a_restored_backup_does_not_share_the_fence_of_its_original(self):
+        for is_amid in (False, True):
+            source, target = self.pair()
+            source.client().write(put(b"a"))
+            self.following(source, target)
+            if is_amid:
+                self.begin_promotion(target)
+            quorumd("--endpoint", target.url(), "snapshot", "save", target.folder / "own")
+            self.begin_promotion(target)
+            twin = self.restored_copy(target.folder / "own")
+            if is_amid:
+                self.refuses(standby(twin, "promote", "--abort"), 2, "only the original")
+                self.refuses(standby(twin, "promote"), 2, "nothing was changed")
+            self.assertIn("following", self.replicator(source, twin).stderr.readline())
+            reaches(twin, 2)
+            self.refuses(standby(twin, "promote"), 2, "another standby has fenced")
+            self.assert_refused(lambda c=source: c.client().write(put(b"x")), "corrupt")
+
     def test_a_second_standby_is_not_promoted(self):
         for kind in (ETCD, AS_ETCD):
             source, target = self.pair(kind)
@@ -382,7 +556,10 @@ class Promotion(StandbyTest):
             with subprocess.Popen(standby(target, "promote"), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as asking:
                 eventually(lambda: state(target)["state"] in ("awaits_stop", "promoted"))
                 asking.kill()
-            self.refuses(standby(second, "promote"), 2, "the promotion was aborted")
+            if kind == AS_ETCD:
+                eventually(lambda c=second: "is a standby itself" in "".join(state(c)["blockers"]))
+                self.refuses(standby(target, "run", "--from", second.urls()), 2, "has 1 key")
+            self.refuses(standby(second, "promote"), 2, "is a standby itself" if kind == AS_ETCD else "the promotion was aborted")
             self.assertRaises(grpc.RpcError, source.client().write, put(b"x"))
             self.assertRaises(grpc.RpcError, second.client().write, put(b"x"))
 
@@ -451,9 +628,19 @@ class Promotion(StandbyTest):
         self.assertIn("permission denied", quorumd(*app, "get", "hidden", check=False).stderr)
 
 
+class WithTenant(Cluster):
+    """etcd's clients reach the keyspace `blue` by a port."""
+
+    def blue(self, i):
+        return f"{self.ip}:{self.port(i) + 5}"
+
+    def settings_of(self, i):
+        return (f"keyspaces.ports=blue=http://{self.blue(i)}",)
+
+
 class Tenants(StandbyTest):
-    def test_a_tenant_moves_to_a_second_cluster_and_back(self):
-        old, new = (self.enterContext(contextlib.closing(Cluster(name, 3, STEADY, ip_offset=n))) for n, name in enumerate(("old", "new")))
+    def test_a_tenant_moves_to_a_second_cluster_and_back_under_load(self):
+        old, new = (self.enterContext(contextlib.closing(WithTenant(name, 3, STEADY, ip_offset=n))) for n, name in enumerate(("old", "new")))
 
         def blue(c, *words, **how):
             return run([QUORUMD, "--endpoint", c.endpoints(), "--keyspace=blue", *words], **how)
@@ -463,20 +650,29 @@ class Tenants(StandbyTest):
         blue(old, "import", "-", stdin="".join(f"k{n}\t{n}\n" for n in range(5000)))
         lease = json.loads(blue(old, "lease", "grant", "600", "-w", "json").stdout)["id"]
         blue(old, "put", "leased", "1", f"--lease={lease}")
+        writers, neighbours = [], [Writer(c.client(0)) for c in (old, new)]
         for source, target in ((old, new), (new, old)):
             running = self.replicator(source, target, "--keyspace=blue", "--from-keyspace=blue")
+            reaches(target, 1, "--keyspace=blue")  # before that, the empty keyspace would take writes
+            writers = writers or [Writer(old.blue(i), new.blue(i), prefix=b"w%d/" % i) for i in range(3)]
+            for writer in writers:
+                writer.advances()
             revision = json.loads(blue(source, "put", source.name, "was here", "-w", "json").stdout)["revision"]
             reaches(target, revision, "--keyspace=blue")
-            before = blue(source, "get", "", "--prefix", "-w", "json").stdout
+            before = blue(source, "get", "k", "--prefix", "-w", "json").stdout
             blue(target, "standby", "promote")
             self.assertEqual(running.wait(PATIENCE), 0)
             self.assertEqual("copying" in self.end(running), target is new)
-            self.assertTrue(json.loads(blue(target, "get", "", "--prefix", "-w", "json").stdout) == json.loads(before))
+            self.assertTrue(json.loads(blue(target, "get", "k", "--prefix", "-w", "json").stdout)["kvs"] == json.loads(before)["kvs"])
             self.assertIn("is a standby", blue(source, "put", "late", "1", check=False).stderr)
             self.assertIn("is a standby", blue(source, "lease", "keep-alive", str(lease), "--once", check=False).stderr)
             blue(target, "lease", "keep-alive", str(lease), "--once")
-            source.cli(0, "put", "default", "is not touched")
-        for c in (old, new):
+        for writer in writers:
+            writer.check(self, Client(old.blue(0)))
+        revisions = [revision for writer in writers for _, revision in writer.acknowledged]
+        self.assertEqual(len(revisions), len(set(revisions)))
+        for c, neighbour in zip((old, new), neighbours):
+            neighbour.check(self, Client(c.client(0)))
             c.cli(0, "status", "--verify")
 
 

@@ -37,7 +37,9 @@ std::string standby_json(const standby::standing& s) {
 std::string standby_text(const standby::standing& s) {
   const kv::standby_report& r = s.report;
   const std::string holds = grouped(s.current.value()) + ", " + counted(s.keys, "key");
-  if (s.is == standby::stage::promoted) return "promoted: the keyspace takes writes. Its revision is " + holds + "\n";
+  if (s.is == standby::stage::promoted)
+    return "promoted: the keyspace takes writes. Its revision is " + holds + "\n" +
+           (r.trouble_text.empty() ? "" : "trouble: " + escaped_text(r.trouble_text) + "\n");
   std::vector<std::vector<std::string>> lines{
       {"state", standby::name_of(s.is)}, {"source", escaped_text(r.source)}, {"revision", holds}};
   if (r.as_of_ms != 0)
@@ -50,7 +52,7 @@ std::string standby_text(const standby::standing& s) {
   if (s.is == standby::stage::awaits_stop) {
     lines.push_back({"promotion", "waits until etcd has stopped at " + listed(s.members)});
   } else if (s.is != standby::stage::promoting) {
-    for (const std::string& why : s.blockers) lines.push_back({"promotion", "blocked: " + why});
+    for (const std::string& why : s.blockers) lines.push_back({"promotion", "blocked: " + escaped_text(why)});
     if (s.blockers.empty()) lines.push_back({"promotion", "possible"});
   }
   return in_columns(lines);
@@ -95,7 +97,11 @@ std::optional<standby::standing> promote_standby(const invocation& in, const sta
       return std::nullopt;
   }
   if (is_forced) return standby::force_promotion(to, in.count("bump-revision", usual_bump));
-  return standby::promote(to, [&in](const standby::standing& s) { stop_etcd(in, s); });
+  standby::standing promoted = standby::promote(to, [&in](const standby::standing& s) { stop_etcd(in, s); });
+  if (!promoted.source_is_etcd)
+    remark("the source still serves watches and stale reads. Move its clients, and run a replicator in the other "
+           "direction");
+  return promoted;
 }
 
 /// The networks of both sides, on a loop of their own.
@@ -110,6 +116,7 @@ class standby_networks {
   standby_networks& operator=(const standby_networks&) = delete;
   ~standby_networks() { loop_.stop(); }
 
+  [[nodiscard]] coro::network& plain() { return plain_; }
   [[nodiscard]] standby::native_side native(const way_to_cluster& way) {
     return {.loop = loop_, .network = network_for(way), .options = way.options, .timeout = timeout_, .tell = remark};
   }
@@ -148,6 +155,7 @@ result<standby::standing> run_replicator(const invocation& in, way_to_cluster to
   return standby::run({.from = networks.grpc(in, *from),
                        .native_from = networks.native(*native_from),
                        .to = networks.native(to),
+                       .plain = networks.plain(),
                        .scratch = temporary_directory(),
                        .overwrite = in.has("overwrite")});
 }

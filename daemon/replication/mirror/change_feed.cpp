@@ -18,7 +18,8 @@ change_feed::change_feed(key_span& source, std::int64_t after)
 bool change_feed::next(pb::WatchResponse& r, coro::duration timeout) {
   const auto message = line_->next(timeout);
   if (!message) {
-    if (const auto end = line_->outcome()) throw start_over{.lacks_history = is_too_large(*end), .must_verify = true};
+    if (const auto end = line_->outcome())
+      throw start_over{.lacks_history = is_too_large(*end), .must_verify = true, .is_too_large = is_too_large(*end)};
     return false;
   }
   if (!r.ParseFromString(*message)) throw failure(source_.cluster().name() + ": its events are not etcd's");

@@ -4,7 +4,6 @@
 #include "coro/task_group.hpp"
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
 #include "daemon/protocol/keyspaces.hpp"
-#include "daemon/replication/mirror/blocking.hpp"
 
 #include <nghttp2/nghttp2.h>
 
@@ -53,12 +52,13 @@ std::string grpc_line::call::take_message() {
 
 grpc_line::grpc_line(const side& s, const coro::endpoint& to)
     : loop_(s.loop)
+    , thread_(s.thread)
     , authority_(coro::to_string(to))
     , tls_(s.tls)
     , message_bytes_max_(s.message_bytes_max)
     , greeting_(client::greeting_for_keyspace(s.keyspace))
     , unwritten_(std::as_bytes(std::span(greeting_))) {
-  auto dialed = finish_on(loop_, s.network.connect(loop_, to, s.timeout));
+  auto dialed = thread_.result_of(loop_, s.network.connect(loop_, to, s.timeout));
   if (dialed)
     stream_ = std::move(*dialed);
   else
@@ -67,7 +67,7 @@ grpc_line::grpc_line(const side& s, const coro::endpoint& to)
 }
 
 grpc_line::~grpc_line() {
-  finish_on(loop_, close());
+  thread_.finish(loop_, close());
   nghttp2_session_del(session_);
 }
 
@@ -164,7 +164,7 @@ std::vector<std::optional<grpc_reply>> grpc_line::exchange(const std::string& pa
     if (broken_) break;
     begin(path, std::move(body), token);
   }
-  finish_on(loop_, pump(patience, nullptr));
+  thread_.finish(loop_, pump(patience, nullptr));
   std::vector<std::optional<grpc_reply>> replies(bodies.size());
   if (broken_) replies.assign(bodies.size(), grpc_reply{*broken_});
   auto reply = replies.begin();
@@ -187,7 +187,7 @@ std::optional<std::string> grpc_line::next(coro::duration patience) {
   call& c = calls_.begin()->second;
   if (!c.has_message() && !outcome()) {
     c.received.erase(0, std::exchange(c.taken, 0));
-    finish_on(loop_, pump(patience, &c));
+    thread_.finish(loop_, pump(patience, &c));
   }
   return c.has_message() ? std::optional(c.take_message()) : std::nullopt;
 }

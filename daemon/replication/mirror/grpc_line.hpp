@@ -52,7 +52,6 @@ class grpc_line {
   /// Nothing while that call goes on.
   [[nodiscard]] std::optional<grpc_status> outcome() const;
 
-  [[nodiscard]] bool is_connected() const { return stream_ != nullptr; }
   [[nodiscard]] bool is_broken() const { return broken_.has_value(); }
 
  private:
@@ -81,6 +80,7 @@ class grpc_line {
   void take_end(std::int32_t stream_id);
 
   coro::loop& loop_;
+  blocking_thread& thread_;
   const std::string authority_;
   const bool tls_;
   const std::size_t message_bytes_max_;

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <set>
 #include <span>
-#include <thread>
 
 namespace quorumd::mirror {
 namespace {
@@ -149,7 +148,7 @@ class mirroring {
     }
     engine_.restart();
     feed_.reset();
-    std::this_thread::sleep_for(plan_.until_equal ? 10ms : 100ms); // not a loop's thread
+    plan_.to.thread.sleep(plan_.until_equal ? 10ms : 100ms);
     return std::nullopt;
   }
 
@@ -180,9 +179,9 @@ class mirroring {
     }
   }
 
-  /// Polls the mark, because mirrors do not know each other. This is not a loop's thread, so it may sleep.
+  /// Polls the mark, because mirrors do not know each other.
   bool moves_within(coro::duration d) {
-    for (const coro::time_point until = now() + d; now() < until; std::this_thread::sleep_for(100ms))
+    for (const coro::time_point until = now() + d; now() < until; plan_.to.thread.sleep(100ms))
       if (copy_.load()) return true;
     return false;
   }

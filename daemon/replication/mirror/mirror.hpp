@@ -2,6 +2,7 @@
 
 #include "coro/loop.hpp"
 #include "coro/net.hpp"
+#include "daemon/replication/mirror/blocking.hpp"
 #include "daemon/replication/mirror/mark.hpp"
 
 #include <cstdint>
@@ -28,6 +29,8 @@ struct side {
   std::function<void(const std::string&)> tell; ///< prints a note
   std::string keyspace{};                       ///< only quorumd has one; empty: the address or the certificate decides
   std::size_t message_bytes_max = std::size_t{256} * 1024 * 1024;
+  bool gives_up = false; ///< a call ends when each endpoint has failed once
+  blocking_thread& thread = system_thread();
 };
 
 struct plan {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <numeric>
-#include <thread>
 
 namespace quorumd::mirror {
 
@@ -84,10 +83,11 @@ std::vector<grpc_reply> remote::attempt_bodies(const char* method, const std::ve
     }
     const grpc_status& s = replies[open.front()].status;
     if (s.code != grpc_code::unauthenticated) ++interruptions_; // tokens expire every few minutes
-    if (++failed >= side_.endpoints.size() && cluster_ == 0 && side_.loop.now() - began >= side_.timeout) break;
-    if (failed == 1 && cluster_ != 0) side_.tell(name() + ": " + s.text + ". Trying until an endpoint answers");
-    std::this_thread::sleep_for(
-        std::chrono::milliseconds(std::min<std::size_t>(20 * failed, 500))); // not a loop's thread
+    const bool has_waited = cluster_ == 0 && side_.loop.now() - began >= side_.timeout;
+    if (++failed >= side_.endpoints.size() && (has_waited || side_.gives_up)) break;
+    if (failed == 1 && cluster_ != 0 && !side_.gives_up)
+      side_.tell(name() + ": " + s.text + ". Trying until an endpoint answers");
+    side_.thread.sleep(std::chrono::milliseconds(std::min<std::size_t>(20 * failed, 500)));
   }
   return replies;
 }

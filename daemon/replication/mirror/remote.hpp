@@ -18,6 +18,7 @@ namespace pb = etcdserverpb;
 struct start_over {
   bool lacks_history = false; ///< the source cannot tell the changes since the mark
   bool must_verify = false;   ///< the copy may not be what its mark says
+  bool is_too_large = false;  ///< the next event exceeds side::message_bytes_max
 };
 
 /// The copy is not what the mirror made of it. Only --overwrite may replace it.

@@ -17,7 +17,9 @@ using namespace std::chrono_literals;
 namespace pb = mirror::pb;
 
 constexpr auto look_every = 10s;
-/// The pause after a snapshot, in times of that snapshot.
+/// Only a snapshot shows a new password of etcd 3.4.
+constexpr auto passwords_age_max = 1h;
+/// The pause after a snapshot or a look, in times of that.
 constexpr int fetch_pause_factor = 19;
 /// A member may take long to make a snapshot.
 constexpr auto snapshot_silence_max = 5min;
@@ -81,28 +83,83 @@ kv::steps::set_accounts step_for(const std::vector<kv::account_item>& items) {
   return step;
 }
 
+template <class Response>
+std::string without_header(Response r) {
+  r.clear_header();
+  return r.SerializeAsString();
+}
+
+template <class Response, class Request>
+std::string answers_to(mirror::remote& source, const char* method, const std::vector<Request>& requests) {
+  constexpr std::size_t calls_max = 256;
+  std::string all;
+  for (auto next = requests.begin(); next != requests.end();) {
+    const auto first = std::exchange(next, std::ranges::next(next, calls_max, requests.end()));
+    for (auto& [status, answer] : source.attempt_all<Response>(method, std::vector(first, next))) {
+      if (status.code == mirror::grpc_code::unavailable) throw failure(source.name() + ": " + status.text);
+      all += std::to_string(kv::hash_of_text(without_header(std::move(answer))));
+    }
+  }
+  return all;
+}
+
+/// etcd 3.4 has no revision of its users, and tells only a log-in whether authentication is on.
+std::string rights_in(mirror::remote& source, const pb::AuthUserListResponse& users,
+                      const pb::AuthRoleListResponse& roles) {
+  std::vector<pb::AuthUserGetRequest> of_users;
+  std::vector<pb::AuthRoleGetRequest> of_roles;
+  for (const std::string& name : users.users()) of_users.emplace_back().set_name(name);
+  for (const std::string& name : roles.roles()) of_roles.emplace_back().set_role(name);
+  pb::AuthenticateRequest log_in;
+  log_in.set_name(source.settings().user);
+  log_in.set_password(source.settings().password);
+  pb::AuthenticateResponse ignored;
+  const mirror::grpc_status s = source.attempt("Auth/Authenticate", log_in, ignored);
+  if (s.code == mirror::grpc_code::unavailable) throw failure(source.name() + ": " + s.text);
+  return (s.code == mirror::grpc_code::failed_precondition ? "off" : "on") +
+         answers_to<pb::AuthUserGetResponse>(source, "Auth/UserGet", of_users) +
+         answers_to<pb::AuthRoleGetResponse>(source, "Auth/RoleGet", of_roles);
+}
+
 } // namespace
 
 /// Nothing: the user may not list the users.
-std::optional<account_copy::fingerprint> account_copy::look() {
+std::optional<account_copy::fingerprint> account_copy::look(mirror::remote& source) {
   pb::AuthStatusResponse status;
-  const bool has_revision =
-      source_.attempt("Auth/AuthStatus", pb::AuthStatusRequest(), status).code == mirror::grpc_code::ok;
   pb::AuthUserListResponse users;
   pb::AuthRoleListResponse roles;
-  for (const mirror::grpc_status& s : {source_.attempt("Auth/UserList", pb::AuthUserListRequest(), users),
-                                       source_.attempt("Auth/RoleList", pb::AuthRoleListRequest(), roles)}) {
+  const mirror::grpc_status asked = source.attempt("Auth/AuthStatus", pb::AuthStatusRequest(), status);
+  const bool has_revision = asked.code != mirror::grpc_code::unimplemented;
+  for (const mirror::grpc_status& s :
+       {has_revision ? asked : mirror::grpc_status(), source.attempt("Auth/UserList", pb::AuthUserListRequest(), users),
+        source.attempt("Auth/RoleList", pb::AuthRoleListRequest(), roles)}) {
     if (mirror::is_denied(s)) return std::nullopt;
-    if (s.code != mirror::grpc_code::ok) throw failure(source_.name() + ": " + s.text);
+    if (s.code != mirror::grpc_code::ok) throw failure(source.name() + ": " + s.text);
   }
-  status.clear_header();
-  users.clear_header();
-  roles.clear_header();
-  const std::string all =
-      status.SerializeAsString() + '\n' + users.SerializeAsString() + '\n' + roles.SerializeAsString();
-  return fingerprint{.hash = kv::hash_of_text(all) | 1,
-                     .is_empty = users.users().empty() && roles.roles().empty(),
-                     .covers_passwords = has_revision};
+  const bool is_empty = users.users().empty() && roles.roles().empty();
+  std::string all = without_header(status) + '\n' + without_header(users) + '\n' + without_header(roles);
+  if (!has_revision && !is_empty) all += rights_in(source, users, roles);
+  return fingerprint{.hash = kv::hash_of_text(all) | 1, .is_empty = is_empty, .covers_passwords = has_revision};
+}
+
+void account_copy::fetch_if_changed() {
+  if (is_fetching()) return;
+  mirror::side once = source_.settings();
+  once.gives_up = true;
+  mirror::remote source(once);
+  std::optional<fingerprint> seen;
+  try {
+    seen = look(source);
+  } catch (const failure&) {
+    return; // it is stopping
+  }
+  if (seen && (seen->is_empty ? 0 : seen->hash) != target_.notes().accounts())
+    begin_fetch(seen->is_empty ? 0 : seen->hash);
+}
+
+bool account_copy::is_fetching() {
+  if (fetched_.valid() && fetched_.wait_for(0s) == std::future_status::ready) end_fetch();
+  return fetched_.valid();
 }
 
 void account_copy::look_again(bool doubts) {
@@ -114,20 +171,25 @@ void account_copy::look_again(bool doubts) {
 
 void account_copy::maintain() {
   if (fetched_.valid()) {
-    if (fetched_.wait_for(0s) == std::future_status::ready) end_fetch();
+    (void)is_fetching();
     return;
   }
-  if (target_.now() < next_look_) return;
-  next_look_ = target_.now() + look_every;
-  const std::optional<fingerprint> seen = look();
+  const coro::time_point began = target_.now();
+  if (began < next_look_) return;
+  const std::optional<fingerprint> seen = look(source_);
+  pause_after(began);
   if (!seen) return give_up();
-  const bool doubts = std::exchange(doubts_, false) && !seen->covers_passwords;
+  const bool doubts =
+      (std::exchange(doubts_, false) || began - fetch_began_ > passwords_age_max) && !seen->covers_passwords;
   if (seen->is_empty && target_.notes().accounts() != 0) install({}, 0);
   is_settled_ = seen->is_empty || (seen->hash == target_.notes().accounts() && !doubts);
-  if (is_settled_)
-    target_.notes().set_lacks_accounts(false);
-  else
-    begin_fetch(seen->hash);
+  if (!is_settled_) return begin_fetch(seen->hash);
+  target_.notes().set_lacks_accounts(false);
+  failure_.clear();
+}
+
+void account_copy::pause_after(coro::time_point began) {
+  next_look_ = target_.now() + std::max<coro::duration>(look_every, (target_.now() - began) * fetch_pause_factor);
 }
 
 void account_copy::begin_fetch(std::uint64_t hash) {
@@ -143,37 +205,62 @@ void account_copy::begin_fetch(std::uint64_t hash) {
 }
 
 void account_copy::end_fetch() {
-  next_look_ =
-      target_.now() + std::max<coro::duration>(look_every, (target_.now() - fetch_began_) * fetch_pause_factor);
+  pause_after(fetch_began_);
   accounts items;
   try {
     items = fetched_.get();
   } catch (const failure& why) {
-    failure_ = std::string("the users were not copied: ") + why.what();
-    target_.tell(failure_ + ". Trying again");
     next_look_ = target_.now() + look_every;
-    return;
+    return fail(why);
   }
   if (!items) return give_up();
-  install(*items, fetched_hash_);
+  try {
+    install(*items, fetched_hash_);
+  } catch (const obstacle& why) {
+    return fail(why);
+  }
+  failure_.clear();
   is_settled_ = true;
   if (doubts_) look_again(); // they arose after this snapshot began
 }
 
+void account_copy::fail(const failure& why) {
+  failure_ = std::string("the source's latest users were not copied: ") + why.what();
+  target_.tell(failure_);
+}
+
 void account_copy::install(const std::vector<kv::account_item>& items, std::uint64_t hash) {
+  const bool protects = std::ranges::any_of(items, [](const kv::account_item& i) {
+    const auto* const status = std::get_if<kv::account_item::status>(&i.what);
+    return status != nullptr && status->enabled;
+  });
+  const bool keeps_own = !protects && !target_.notes().copied_authentication() && has_authentication();
+  const checkpoint before = target_.notes();
   target_.notes().set_accounts(hash);
   target_.notes().set_lacks_accounts(false);
-  const kv::step_outcome outcome = target_.attempt(step_for(items));
+  target_.notes().set_copied_authentication(protects);
+  if (keeps_own) return target_.tell("the source has authentication off, so the standby keeps its own users");
+  kv::step_outcome outcome{};
+  try {
+    outcome = target_.attempt(step_for(items));
+  } catch (const obstacle&) {
+    target_.notes() = before;
+    throw;
+  }
   if (outcome == kv::step_outcome::differs) throw failure("the source's users and roles contradict each other");
   if (outcome != kv::step_outcome::applied) throw start_over{};
   target_.tell("the standby has the source's users and roles");
 }
 
-/// Without the source's users, only the standby's own ones protect the keys.
-void account_copy::give_up() {
+bool account_copy::has_authentication() {
   const client::call_result answer = target_.call(kv::command(kv::auth_question{}));
   const auto* const own = std::get_if<kv::auth_answer>(&target_.body_in<kv::reply>(answer).body);
-  if (own == nullptr || !own->enabled)
+  return own != nullptr && own->enabled;
+}
+
+/// Without the source's users, only the standby's own ones protect the keys.
+void account_copy::give_up() {
+  if (!has_authentication())
     throw failure("the source's user may not copy the users, so anybody could read the keys at the standby. Give "
                   "--from-user the role root, or enable authentication at the standby");
   target_.notes().set_lacks_accounts(true);

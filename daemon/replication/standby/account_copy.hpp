@@ -13,7 +13,8 @@
 namespace quorumd::standby {
 
 /// Gives the standby the users and roles of its source. Only a snapshot has the passwords. It may be large, so a thread
-/// fetches it while the standby follows. A source without users needs none, and leaves the standby's own ones alone.
+/// fetches it while the standby follows. A source without users needs none. A standby that has turned
+/// authentication on by itself keeps its own users while the source has it off.
 class account_copy {
  public:
   account_copy(mirror::remote& source, standby_client& target, std::string scratch)
@@ -27,7 +28,11 @@ class account_copy {
   void look_again(bool doubts = false);
   /// Whether the standby had the source's accounts at the last look, or the user may not copy them.
   [[nodiscard]] bool is_settled() const { return is_settled_; }
-  /// Why the last snapshot since look_again() has failed; empty if none has.
+  /// In place of maintain(), for a source that may be gone for good.
+  void fetch_if_changed();
+  /// Sends a copy that has arrived.
+  [[nodiscard]] bool is_fetching();
+  /// Why the last copy since look_again() has failed; empty if none has.
   [[nodiscard]] const std::string& failure_text() const { return failure_; }
 
  private:
@@ -38,10 +43,13 @@ class account_copy {
     bool covers_passwords = false; ///< etcd 3.4 has no revision of its users
   };
 
-  [[nodiscard]] std::optional<fingerprint> look();
+  [[nodiscard]] static std::optional<fingerprint> look(mirror::remote& source);
+  void pause_after(coro::time_point began);
   void begin_fetch(std::uint64_t hash);
   void end_fetch();
+  void fail(const failure& why);
   void install(const std::vector<kv::account_item>& items, std::uint64_t hash);
+  [[nodiscard]] bool has_authentication();
   void give_up();
 
   mirror::remote& source_;
@@ -53,7 +61,7 @@ class account_copy {
   coro::time_point next_look_;
 
   std::uint64_t fetched_hash_ = 0;
-  coro::time_point fetch_began_;
+  coro::time_point fetch_began_ = target_.now();
   std::future<accounts> fetched_;
   std::jthread fetcher_;
 };

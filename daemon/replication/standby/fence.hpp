@@ -13,13 +13,13 @@ struct refusal : failure {
 
 /// Keeps the source from taking writes. A fence outlasts restarts of the source and of the replicator.
 ///
-/// Each fence has the standby's id and the number of its attempt, which the checkpoint has before. So a replicator that
-/// was paused during an abort cannot lift the fence of a later promotion.
+/// Each fence has a random id, which the checkpoint has before. So a replicator that was paused during an abort cannot
+/// lift the fence of a later promotion, and a restored backup of the standby does not take that fence for its own.
 class fence {
  public:
   virtual ~fence() = default;
 
-  /// Fences the source for the checkpoint's attempt, and returns its last revision. Throws a refusal.
+  /// Fences the source with the checkpoint's newest id, and returns its last revision. Throws a refusal.
   [[nodiscard]] virtual revision raise() = 0;
   /// The standby has everything. False: the fence has not stood all the time.
   [[nodiscard]] virtual bool confirm() = 0;
@@ -27,18 +27,20 @@ class fence {
   enum class service : std::uint8_t {
     ended,     ///< no client can take the source for the current store
     continues, ///< clients can still read stale keys there, and renew leases
+    unknown,   ///< a member runs, but does not answer
     unfenced,  ///< somebody has lifted the fence
   };
   /// Call it after confirm(). It also returns if the source is gone.
   [[nodiscard]] virtual service check() = 0;
 
-  /// Finds this standby's fences up to the checkpoint's attempt. lift() removes only those.
+  /// Finds the fences whose ids the checkpoint has. lift() removes only those.
   virtual void find_own() = 0;
   virtual void lift() = 0;
 };
 
 /// etcd's CORRUPT alarm stops writes and the expiry of leases, but no reads. So its members must be stopped too.
-[[nodiscard]] std::unique_ptr<fence> make_etcd_fence(mirror::remote& source, standby_client& target);
+[[nodiscard]] std::unique_ptr<fence> make_etcd_fence(mirror::remote& source, coro::network& plain,
+                                                     standby_client& target);
 /// The source becomes a standby of the target.
 [[nodiscard]] std::unique_ptr<fence> make_keyspace_fence(const native_side& source, standby_client& target);
 

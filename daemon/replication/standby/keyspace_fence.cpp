@@ -23,10 +23,9 @@ class keyspace_fence final : public fence {
           throw refusal("the source is a standby itself, of " + source_.report().source);
         source_.report() = {.source = target_.name(), .as_of_ms = target_.unix_ms()};
         source_.notes() = {};
-        source_.notes().set_standby(coro::system_entropy().next());
         source_.notes().set_accounts(target_.notes().accounts() != 0 ? unknown_accounts : 0);
-        source_.notes().set_fenced_for(target_.notes().standby());
-        source_.notes().set_fenced_attempt(target_.notes().attempt());
+        source_.notes().set_copied_authentication(target_.notes().copied_authentication());
+        source_.notes().set_fence(*target_.notes().fences().rbegin());
       } while (source_.attempt(kv::steps::fence{}) != kv::step_outcome::applied);
     } catch (const failure& why) {
       throw refusal(why.what());
@@ -56,10 +55,7 @@ class keyspace_fence final : public fence {
   }
 
  private:
-  [[nodiscard]] bool is_own() {
-    return source_.notes().fenced_for() == target_.notes().standby() &&
-           source_.notes().fenced_attempt() <= target_.notes().attempt();
-  }
+  [[nodiscard]] bool is_own() { return target_.owns_fence(source_.notes().fence()); }
 
   standby_client source_;
   standby_client& target_;

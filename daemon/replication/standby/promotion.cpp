@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <string>
-#include <thread>
 
 namespace quorumd::standby {
 namespace {
@@ -14,6 +13,9 @@ using namespace std::chrono_literals;
 /// The source is fenced once the standby reaches a revision of it within this time, or after so many attempts.
 constexpr auto near_enough = 200ms;
 constexpr unsigned approaches_max = 20;
+
+/// A replicator that is killed may leave a fence. An abort finds so many.
+constexpr int fences_max = 64;
 
 constexpr const char* leases_unlisted = "the source does not list its leases. A promotion needs the role root there";
 
@@ -25,8 +27,8 @@ bool promotion::awaits_stop() const {
 
 fence& promotion::the_fence() {
   if (!fence_)
-    fence_ = target_.notes().source_is_etcd() ? make_etcd_fence(parts_.source, target_)
-                                              : make_keyspace_fence(native_source_, target_);
+    fence_ = target_.notes().source_is_etcd() ? make_etcd_fence(parts_.source, plan_.plain, target_)
+                                              : make_keyspace_fence(plan_.native_from, target_);
   return *fence_;
 }
 
@@ -36,14 +38,18 @@ void promotion::advance() {
   try {
     promote();
   } catch (const refusal& why) {
-    target_.tell(std::string("the promotion is aborted: ") + why.what());
-    target_.report().trouble = kv::standby_trouble::not_promoted;
-    target_.report().trouble_text = why.what();
-    if (awaits_stop()) target_.notes().set_stage(checkpoint::FENCING);
-    target_.send(kv::steps::note{});
-    target_.request({.to = kv::standby_request::abort, .from = kv::standby_request::promote});
-    throw start_over{}; // a request does not notice the steps of another replicator
+    refuse(why.what());
   }
+}
+
+void promotion::refuse(const std::string& why) {
+  target_.tell("the promotion is aborted: " + why);
+  target_.report().trouble = kv::standby_trouble::not_promoted;
+  target_.report().trouble_text = why;
+  if (awaits_stop()) target_.notes().set_stage(checkpoint::FENCING);
+  target_.send(kv::steps::note{});
+  target_.request({.to = kv::standby_request::abort, .from = kv::standby_request::promote});
+  throw start_over{}; // a request does not notice the steps of another replicator
 }
 
 void promotion::promote() {
@@ -94,7 +100,9 @@ void promotion::prepare() {
 
 void promotion::raise_fence() {
   target_.notes().set_stage(checkpoint::FENCING);
-  target_.notes().set_attempt(target_.notes().attempt() + 1);
+  auto& fences = *target_.notes().mutable_fences();
+  if (fences.size() == fences_max) fences.erase(fences.begin());
+  fences.Add(target_.new_id() | 1);
   target_.send(kv::steps::note{});
   if (target_.head().request != kv::standby_request::promote) return restart();
   goal_ = the_fence().raise();
@@ -115,16 +123,21 @@ void promotion::settle() {
   if (awaits_stop()) open();
 }
 
+/// etcd's fence does not stop changes of users. They come along as long as etcd answers, but nothing waits for it.
 void promotion::open() {
   constexpr std::uint64_t report_every_ms = 1000;
   const fence::service source = the_fence().check();
   if (source == fence::service::unfenced)
     throw refusal("somebody has lifted the fence, and the source has taken writes");
+  const bool waits = parts_.accounts.is_fetching() || source != fence::service::ended;
+  kv::standby_report& r = target_.report();
   const std::uint64_t now_ms = target_.unix_ms();
-  if (source == fence::service::continues && now_ms - target_.report().reported_ms < report_every_ms)
-    return std::this_thread::sleep_for(20ms); // not a loop's thread
-  target_.report().as_of_ms = target_.report().reported_ms = now_ms;
-  if (source == fence::service::continues) return target_.send(kv::steps::note{});
+  if (waits && now_ms - r.reported_ms < report_every_ms) return target_.sleep(20ms);
+  if (source == fence::service::continues) parts_.accounts.fetch_if_changed();
+  r.trouble_text = parts_.accounts.failure_text();
+  r.reported_ms = now_ms;
+  if (source != fence::service::unknown) r.as_of_ms = now_ms;
+  if (waits) return target_.send(kv::steps::note{});
   target_.notes().set_stage(checkpoint::OPENED);
   target_.send(kv::steps::open{});
 }
@@ -132,13 +145,14 @@ void promotion::open() {
 /// The step between the two calls of the fence proves that no promotion relies on the fences that were found.
 void promotion::abort() {
   restart();
+  target_.notes().set_stage(checkpoint::FOLLOWING);
+  target_.notes().clear_members();
+  target_.notes().clear_peers();
   try {
-    if (target_.notes().attempt() != 0) the_fence().find_own();
-    target_.notes().set_stage(checkpoint::FOLLOWING);
-    target_.notes().clear_members();
+    if (!target_.notes().fences().empty()) the_fence().find_own();
     target_.send(kv::steps::note{});
     if (target_.head().request != kv::standby_request::abort) return;
-    if (target_.notes().attempt() != 0) the_fence().lift();
+    if (!target_.notes().fences().empty()) the_fence().lift();
     target_.notes().set_may_be_fenced(false);
   } catch (const failure& why) {
     target_.notes().set_may_be_fenced(true);

@@ -24,8 +24,8 @@ class promotion {
     lease_table& leases;
     account_copy& accounts;
   };
-  promotion(const native_side& native_source, const parts& p)
-      : native_source_(native_source)
+  promotion(const plan& how, const parts& p)
+      : plan_(how)
       , parts_(p)
       , target_(p.target) {}
 
@@ -36,6 +36,8 @@ class promotion {
   /// Whether advance() has work, so that the caller should not wait long for events.
   [[nodiscard]] bool is_requested() const { return target_.head().request != kv::standby_request::none; }
   void advance();
+  /// Requests an abort in place of the promotion.
+  [[noreturn]] void refuse(const std::string& why);
 
  private:
   enum class phase : std::uint8_t {
@@ -55,7 +57,7 @@ class promotion {
   void open();
   void abort();
 
-  const native_side& native_source_;
+  const plan& plan_;
   const parts parts_;
   standby_client& target_;
   std::unique_ptr<fence> fence_;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
-#include <thread>
 
 namespace quorumd::standby {
 namespace {
@@ -16,6 +15,9 @@ constexpr auto heartbeat_every = 1s;
 /// Another replicator counts as gone after so long without a step.
 constexpr auto other_silence_max = 3s;
 constexpr auto reconcile_every = 30s;
+constexpr auto retry_pause_min = 500ms;
+constexpr auto retry_pause_max = 10s;
+constexpr std::size_t obstacle_bytes_max = 512;
 /// While the feed is never idle, the other work gets a turn this often.
 constexpr auto feed_turn_max = 50ms;
 
@@ -28,16 +30,23 @@ std::string name_of_source(const mirror::side& s) {
 } // namespace
 
 bool replicator::is_promoted() const {
-  return target_.head().phase == kv::standby_phase::none && target_.head().sequence != 0;
+  return target_.head().phase == kv::standby_phase::none && target_.head().sequence != steps_before_;
 }
 
 void replicator::run() {
-  for (target_.load(); !is_promoted();) {
+  target_.load();
+  // A supervisor starts it again after a promotion. With another source, somebody wants a new standby.
+  if (is_promoted() && target_.report().source != name_of_source(plan_.from)) steps_before_ = target_.head().sequence;
+  while (!is_promoted()) {
     try {
       advance();
       continue;
     } catch (const start_over& why) {
-      must_copy_ = must_copy_ || why.lacks_history;
+      if (why.is_too_large)
+        meet_obstacle("a value after revision " + phrases::grouped(fed_.value()) + " is too large for quorumd");
+      must_copy_ = must_copy_ || (why.lacks_history && !why.is_too_large);
+    } catch (const obstacle& why) {
+      meet_obstacle(why.what());
     } catch (const stopped& why) {
       if (!plan_.overwrite) stop(why);
       target_.tell(why.what());
@@ -47,7 +56,7 @@ void replicator::run() {
     feed_.reset();
     promotion_.restart();
     leases_.forget();
-    std::this_thread::sleep_for(50ms); // not a loop's thread
+    target_.sleep(50ms);
     target_.load();
     if (has_claimed_ && !target_.is_own()) wait_for_other_replicator();
   }
@@ -58,12 +67,38 @@ void replicator::wait_for_other_replicator() {
   target_.tell("another replicator has taken over. This one waits until it ends");
   for (coro::time_point moved = target_.now(); target_.now() - moved < other_silence_max && !is_promoted();) {
     const std::uint64_t sequence = target_.head().sequence;
-    std::this_thread::sleep_for(200ms); // not a loop's thread
+    target_.sleep(200ms);
     target_.load();
     if (target_.head().sequence != sequence) moved = target_.now();
   }
   has_claimed_ = false;
   must_copy_ = false;
+}
+
+void replicator::meet_obstacle(const std::string& why) {
+  if (why != target_.notes().obstacle()) target_.tell(why + ". Trying again");
+  obstacle_ = why;
+  retry_pause_ = std::clamp<coro::duration>(2 * retry_pause_, retry_pause_min, retry_pause_max);
+  retry_due_ = target_.now() + retry_pause_;
+}
+
+/// It goes on reporting, because a silent replicator would make the source look lost.
+void replicator::wait_out_obstacle() {
+  if (target_.head().request == kv::standby_request::promote) promotion_.refuse(obstacle_);
+  promotion_.advance();
+  target_.report().source_revision = lineage_.look().latest;
+  target_.report().reported_ms = target_.unix_ms();
+  target_.notes().set_obstacle(obstacle_.substr(0, obstacle_bytes_max));
+  target_.send(kv::steps::note{});
+  has_claimed_ = true;
+  target_.sleep(retry_pause_min);
+  if (target_.now() >= retry_due_) obstacle_.clear();
+}
+
+/// It takes effect with the next step that the standby accepts.
+void replicator::clear_obstacle() {
+  if (target_.notes().obstacle().empty()) retry_pause_ = {};
+  target_.notes().set_obstacle(accounts_.failure_text().substr(0, obstacle_bytes_max));
 }
 
 void replicator::stop(const stopped& why) {
@@ -80,10 +115,15 @@ void replicator::stop(const stopped& why) {
 }
 
 void replicator::advance() {
+  if (target_.has_foreign_promotion()) {
+    target_.notes().set_stage(checkpoint::FOLLOWING);
+    target_.notes().clear_fences();
+  }
   if (promotion_.awaits_stop()) {
     has_claimed_ = true;
     return promotion_.advance();
   }
+  if (!obstacle_.empty()) return wait_out_obstacle();
   switch (engine_.next(step_limits)) {
   case replication::step::resume:
     return resume();
@@ -104,13 +144,12 @@ void replicator::resume() {
   const std::uint64_t before_ms = target_.unix_ms();
   const sighting seen = lineage_.look();
   judged_ = source_.cluster().interruptions();
-  // It may be fenced for this standby, if that has tried a promotion.
-  if (seen.is_standby() && target_.notes().attempt() == 0)
+  if (is_new) target_.notes() = {};
+  if (seen.is_standby() && (is_new || target_.notes().fence() != 0))
     throw failure("the source is a standby itself. If it is being promoted, run this again afterwards");
   if (is_new) {
     if (seen.history && seen.history->timeline() != 0 && seen.history->timeline() == target_.timeline().value())
       throw failure("the source is the standby itself. Name the standby with --endpoint, and the source with --from");
-    target_.notes().set_standby(coro::system_entropy().next());
   } else if (!must_copy_ || !plan_.overwrite) {
     must_copy_ = !lineage_.judge(seen) || must_copy_;
     check_source();
@@ -119,7 +158,7 @@ void replicator::resume() {
   if (is_new || must_copy_) return;
   if (target_.report().has_stopped()) target_.report().trouble = kv::standby_trouble::none;
   if (target_.report().trouble == kv::standby_trouble::none) target_.report().trouble_text.clear();
-  target_.notes().clear_fenced_for();
+  target_.notes().clear_fence();
   note_sighting(seen, before_ms);
   keys_.resume();
   accounts_.look_again();
@@ -158,6 +197,8 @@ void replicator::check_source() {
 }
 
 void replicator::note_sighting(const sighting& seen, std::uint64_t before_ms) {
+  if (seen.is_standby() && !promotion_.is_requested())
+    throw obstacle("the source is a standby itself. If it has moved, run the replicator with its successor");
   lineage_.note(seen);
   engine_.sighted(seen.latest, before_ms);
   kv::standby_report& r = target_.report();
@@ -165,6 +206,8 @@ void replicator::note_sighting(const sighting& seen, std::uint64_t before_ms) {
   r.source_revision = seen.latest;
   r.reported_ms = target_.unix_ms();
   if (target_.current() >= seen.latest) r.as_of_ms = before_ms;
+  if ((target_.current() >= seen.latest && !target_.is_copying()) || !accounts_.failure_text().empty())
+    clear_obstacle();
   next_heartbeat_ = target_.now() + heartbeat_every;
 }
 
@@ -211,6 +254,7 @@ void replicator::write() {
   r.as_of_ms = std::max(r.as_of_ms, as_of.value_or(0));
   r.source_revision = std::max(r.source_revision, fed_);
   r.reported_ms = target_.unix_ms();
+  clear_obstacle();
   keys_.apply(changes, at);
   engine_.written();
   if (target_.now() >= next_heartbeat_) heartbeat();
@@ -237,6 +281,7 @@ void replicator::follow() {
   accounts_.maintain();
   if (copies && accounts_.is_settled()) {
     check_source();
+    clear_obstacle();
     keys_.copy_page();
     if (!target_.is_copying())
       target_.tell("the standby has all " + phrases::counted(target_.keys(), "key") + " at revision " +

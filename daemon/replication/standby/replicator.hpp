@@ -29,6 +29,9 @@ class replicator {
   void advance();
   void resume();
   void wait_for_other_replicator();
+  void meet_obstacle(const std::string& why);
+  void wait_out_obstacle();
+  void clear_obstacle();
   void begin_copy();
   void follow();
   void write();
@@ -46,7 +49,7 @@ class replicator {
   verifier verifier_{source_.cluster(), target_};
   lineage lineage_{source_, target_, verifier_};
   account_copy accounts_{source_.cluster(), target_, plan_.scratch};
-  promotion promotion_{plan_.native_from, {source_.cluster(), target_, lineage_, verifier_, leases_, accounts_}};
+  promotion promotion_{plan_, {source_.cluster(), target_, lineage_, verifier_, leases_, accounts_}};
 
   engine engine_{replication::oversized::write};
   std::optional<mirror::change_feed> feed_;
@@ -59,6 +62,11 @@ class replicator {
   coro::time_point next_reconciliation_;
   coro::time_point moved_; ///< when the feed last had a message, or nothing to tell
   coro::duration watch_timeout_ = plan_.from.timeout;
+  std::uint64_t steps_before_ = 0; ///< those of an earlier standby in this keyspace
+
+  std::string obstacle_; ///< empty: none
+  coro::time_point retry_due_;
+  coro::duration retry_pause_{};
 };
 
 } // namespace quorumd::standby

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <thread>
 
 namespace quorumd::standby {
 namespace {
@@ -40,13 +39,18 @@ standing standing_of(standby_client& s) {
                .keys = s.keys(),
                .report = r,
                .lag_ms = age_of(r.as_of_ms),
-               .has_replicator = age_of(r.reported_ms) < replicator_silence_ms_max,
+               .has_replicator = age_of(r.reported_ms) < replicator_silence_ms_max && !s.has_foreign_promotion(),
+               .source_is_etcd = s.notes().source_is_etcd(),
                .members = {s.notes().members().begin(), s.notes().members().end()}};
   if (all.is == stage::no_standby || all.is == stage::promoted) return all;
   if (r.has_stopped())
     all.blockers.emplace_back("the standby has stopped");
+  else if (all.is == stage::fenced)
+    all.blockers.push_back("it has moved to " + r.source + ", and no replicator follows that");
   else if (!all.has_replicator)
     all.blockers.emplace_back("no replicator runs, or it does not reach the source");
+  else if (!s.notes().obstacle().empty())
+    all.blockers.push_back(s.notes().obstacle());
   else if (all.lag_ms > health::standby_lag_ms_max)
     all.blockers.push_back("the standby lags by up to " + phrases::time_since(r.as_of_ms, now_ms));
   if (s.is_copying()) all.blockers.emplace_back("the copy is not whole");
@@ -71,7 +75,7 @@ standing await_replicator(standby_client& s, const std::function<void(const stan
       throw failure("no replicator runs, or it does not reach the source. The request stays until one carries it out");
     const std::uint64_t sequence = s.head().sequence;
     see(standing_of(s));
-    std::this_thread::sleep_for(20ms); // not a loop's thread
+    s.sleep(20ms);
     s.load();
     if (s.head().sequence != sequence) moved = s.now();
   }
@@ -117,6 +121,8 @@ standing abort_promotion(const native_side& standby) {
   standby_client s(standby);
   if (standing_of_standby(s).is == stage::fenced)
     throw failure(s.name() + " is the source of a promotion. Abort that at its target, " + s.report().source);
+  if (s.has_foreign_promotion())
+    throw failure(s.name() + " was restored from a backup, so only the original standby can abort its promotion");
   if (!s.request({.to = standby_request::abort}))
     throw failure("the standby is promoted and may have taken writes, so its source stays fenced");
   standing now = await_replicator(s, [](const standing&) {});
@@ -129,8 +135,9 @@ standing force_promotion(const native_side& standby, std::uint64_t raise) {
   standby_client s(standby);
   for (standing now = standing_of_standby(s); now.is != stage::promoted; now = standing_of(s)) {
     if (s.is_copying()) throw failure("the copy is not whole, so the standby cannot be promoted");
-    if (now.has_replicator && now.is != stage::stopped && now.is != stage::awaits_stop)
-      throw failure("the source still answers, so both would take writes. Promote without --force");
+    const bool is_frozen = now.is == stage::awaits_stop && now.lag_ms > replicator_silence_ms_max;
+    if (now.has_replicator && now.is != stage::stopped && !is_frozen)
+      throw failure("the source still answers, so its clients would not notice the standby. Promote without --force");
     s.notes().set_stage(checkpoint::OPENED);
     if (s.attempt(kv::steps::open{.is_forced = true, .raise = raise}) == kv::step_outcome::misplaced &&
         s.head().phase == kv::standby_phase::following)

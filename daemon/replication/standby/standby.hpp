@@ -20,12 +20,14 @@ struct native_side {
   client::client_options options;
   coro::duration timeout{};
   std::function<void(const std::string&)> tell; ///< prints a note
+  mirror::blocking_thread& thread = mirror::system_thread();
 };
 
 struct plan {
   mirror::side from;
   native_side native_from; ///< the same source. It is used only if that is quorumd
   native_side to;
+  coro::network& plain;   ///< the network below TLS
   std::string scratch;    ///< a directory for a snapshot of the source, which has the passwords
   bool overwrite = false; ///< copy again instead of stopping
 };
@@ -56,8 +58,9 @@ struct standing {
   revision current{};
   std::uint64_t keys = 0;
   kv::standby_report report{};
-  std::uint64_t lag_ms = 0;            ///< an upper bound, by this machine's clock
-  bool has_replicator = false;         ///< one has reported lately
+  std::uint64_t lag_ms = 0;    ///< an upper bound, by this machine's clock
+  bool has_replicator = false; ///< one has reported lately
+  bool source_is_etcd = false;
   std::vector<std::string> members{};  ///< those of etcd, while it awaits their stop
   std::vector<std::string> blockers{}; ///< why a promotion cannot begin
 };

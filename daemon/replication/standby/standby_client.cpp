@@ -1,28 +1,51 @@
 #include "daemon/replication/standby/standby_client.hpp"
 
+#include "config/phrases/phrases.hpp"
 #include "daemon/kv/key_ranges.hpp"
-#include "daemon/replication/mirror/blocking.hpp"
 
+#include <algorithm>
+#include <array>
 #include <chrono>
-#include <thread>
 #include <utility>
 
 namespace quorumd::standby {
+namespace {
+
+bool adds_data(const kv::standby_step& s) {
+  return !s.records().empty() || std::holds_alternative<kv::steps::set_leases>(s.what) ||
+         std::holds_alternative<kv::steps::set_accounts>(s.what);
+}
+
+/// Throws if the standby has refused the step for its size.
+void check_size(const kv::standby_step& s, const client::call_error& e) {
+  if (e.code() == wire::request_errc::no_space)
+    throw obstacle("the standby is full. See its quota, memory and disk in 'quorumd status'");
+  if (e.code() != wire::request_errc::too_large && e.store().code() != kv::errc::request_too_large) return;
+  const auto size_of = [](const kv::source_record& r) { return r.key.size() + r.value.size(); };
+  const std::string what =
+      s.records().empty()
+          ? "all users and roles together are"
+          : "the key " + phrases::escaped_text(std::ranges::max(s.records(), {}, size_of).key.substr(0, 100)) +
+                " with its value is";
+  throw obstacle(what + " larger than the standby's limits.request_bytes_max");
+}
+
+} // namespace
 
 standby_client::standby_client(const native_side& s)
     : side_(s) {
-  mirror::finish_on(side_.loop, open());
+  side_.thread.finish(side_.loop, open());
 }
 
 standby_client::~standby_client() {
-  mirror::finish_on(side_.loop, close());
+  side_.thread.finish(side_.loop, close());
 }
 
 coro::task<void> standby_client::open() {
   client::client_options options = side_.options;
   options.patient = true;
   options.lasting = true;
-  client_ = std::make_unique<client::client>(side_.loop, side_.network, entropy_, std::move(options));
+  client_ = std::make_unique<client::client>(side_.loop, side_.network, side_.thread.entropy(), std::move(options));
   co_return;
 }
 
@@ -37,26 +60,43 @@ std::string standby_client::name() const {
   return side_.options.keyspace.empty() ? all : "the keyspace " + side_.options.keyspace + " at " + all;
 }
 
-client::call_result standby_client::call(const client::client_body& body) {
+client::call_result standby_client::call(const client::client_body& body, bool needs_space) {
   for (bool has_failed = false;;) {
-    client::call_result answer =
-        mirror::finish_on(side_.loop, client_->call(body, now() + side_.timeout, client::client::repeat::idempotent));
-    // A full standby follows again as soon as it has space.
-    const bool may_pass = answer.has_error() && !answer.error().refuses_log_in() &&
-                          (answer.error().is_transient() || answer.error().code() == wire::request_errc::no_space);
+    client::call_result answer = side_.thread.result_of(
+        side_.loop, client_->call(body, now() + side_.timeout, client::client::repeat::idempotent));
+    const bool may_pass =
+        answer.has_error() && !answer.error().refuses_log_in() &&
+        (answer.error().is_transient() || (answer.error().code() == wire::request_errc::no_space && !needs_space));
     if (!may_pass || !has_answered_) {
       if (has_failed && answer.has_value()) tell(name() + " answers");
       has_answered_ = has_answered_ || answer.has_value();
       return answer;
     }
     if (!std::exchange(has_failed, true)) tell(answer.error().message() + ". Trying again");
-    std::this_thread::sleep_for(std::chrono::milliseconds(200)); // not a loop's thread
+    sleep(std::chrono::milliseconds(200));
   }
 }
 
+std::string standby_client::explain(const client::call_error& e) {
+  constexpr std::array of_rights{kv::errc::user_needed, kv::errc::user_unknown, kv::errc::permission_denied};
+  if (!e.refuses_log_in() && std::ranges::count(of_rights, e.store().code()) == 0) return e.message();
+  return e.message() + ". This needs the admin socket, or a user with the role root. A standby has its source's users";
+}
+
+bool standby_client::owns_fence(std::uint64_t id) const {
+  return std::ranges::count(notes_.fences(), id) != 0;
+}
+
+bool standby_client::has_foreign_promotion() const {
+  return head().request == kv::standby_request::none &&
+         (notes_.stage() == checkpoint::FENCING || notes_.stage() == checkpoint::CAUGHT_UP);
+}
+
 kv::step_outcome standby_client::exchange(const kv::command& c) {
-  const client::call_result answer = call(c);
-  if (answer.has_error() && answer.error().code() == wire::request_errc::invalid)
+  const auto* const step = std::get_if<kv::standby_step>(&c);
+  const client::call_result answer = call(c, step != nullptr && adds_data(*step));
+  if (answer.has_error() && step != nullptr) check_size(*step, answer.error());
+  if (answer.has_error() && step == nullptr && answer.error().code() == wire::request_errc::invalid)
     throw failure(answer.error().message() + ". Standbys need quorumd 0.8.0 or later");
   const auto& reply = body_in<kv::reply>(answer);
   const auto* const state = std::get_if<kv::standby_answer>(&reply.body);
@@ -90,7 +130,10 @@ kv::step_outcome standby_client::attempt(step_body what) {
 }
 
 void standby_client::send(step_body what) {
+  const bool adds_leases = std::holds_alternative<kv::steps::set_leases>(what);
   const kv::step_outcome outcome = attempt(std::move(what));
+  if (outcome == kv::step_outcome::misplaced && adds_leases)
+    throw obstacle("the source has more leases than a keyspace can hold");
   if (outcome == kv::step_outcome::differs)
     throw stopped(kv::standby_trouble::differs,
                   "a key of the source does not continue the history that the standby has");

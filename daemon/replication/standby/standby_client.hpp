@@ -1,6 +1,5 @@
 #pragma once
 
-#include "coro/entropy.hpp"
 #include "daemon/client/context.hpp"
 #include "daemon/replication/mirror/remote.hpp"
 #include "daemon/replication/standby/standby.hpp"
@@ -17,6 +16,11 @@ using mirror::failure;
 using mirror::start_over;
 using checkpoint = ::replicator::Checkpoint;
 using step_body = decltype(kv::standby_step::what);
+
+/// The standby cannot advance until something changes. The replicator reports that, and tries again.
+struct obstacle : failure {
+  using failure::failure;
+};
 
 /// Calls `read`, which reads the source at the standby's revision. False: the source has compacted that. A watch that
 /// is already beyond it still brings the next revisions, and any other one ends by itself.
@@ -50,12 +54,15 @@ class standby_client {
   [[nodiscard]] bool is_copying() const { return head().phase == kv::standby_phase::copying; }
   /// Whether this object sent the last step.
   [[nodiscard]] bool is_own() const { return notes_.writer() == writer_; }
+  [[nodiscard]] bool owns_fence(std::uint64_t id) const;
+  /// Whether a backup was made during a promotion, which a restore has ended. The fences then belong to the original.
+  [[nodiscard]] bool has_foreign_promotion() const;
 
   /// Each step takes these two along.
   [[nodiscard]] kv::standby_report& report() { return report_; }
   [[nodiscard]] checkpoint& notes() { return notes_; }
 
-  /// Applies the step, unless another one came since the last answer.
+  /// Applies the step, unless another one came since the last answer. Throws an obstacle if it does not fit.
   [[nodiscard]] kv::step_outcome attempt(step_body what);
   /// Likewise, but throws start_over unless it was applied, and `stopped` if it contradicts the standby's keys.
   void send(step_body what);
@@ -65,29 +72,31 @@ class standby_client {
   /// The timeline that names the keyspace's current revision; 0: unknown.
   [[nodiscard]] kv::timeline_id timeline();
 
-  /// Returns an error only if another attempt would not change it.
-  [[nodiscard]] client::call_result call(const client::client_body& body);
+  /// Returns an error only if another attempt would not change it, or if a body that `needs_space` finds none.
+  [[nodiscard]] client::call_result call(const client::client_body& body, bool needs_space = false);
   /// Throws a failure unless the answer has that body.
   template <class Body>
   [[nodiscard]] const Body& body_in(const client::call_result& r) const {
     if (const auto* const body = client::body_of<Body>(r)) return *body;
-    throw failure(r.has_error() ? r.error().message() : name() + " sent an answer of the wrong kind");
+    throw failure(r.has_error() ? explain(r.error()) : name() + " sent an answer of the wrong kind");
   }
 
   [[nodiscard]] std::string name() const;
   [[nodiscard]] std::uint64_t unix_ms() const { return side_.loop.timers().the_clock().calendar_ms(); }
   [[nodiscard]] coro::time_point now() const { return side_.loop.now(); }
+  [[nodiscard]] std::uint64_t new_id() const { return side_.thread.entropy().next(); }
+  void sleep(coro::duration length) const { side_.thread.sleep(length); }
   void tell(const std::string& note) const { side_.tell(note); }
 
  private:
   [[nodiscard]] coro::task<void> open();
   [[nodiscard]] coro::task<void> close();
+  [[nodiscard]] static std::string explain(const client::call_error& e);
   kv::step_outcome exchange(const kv::command& c);
   void adopt_report();
 
   const native_side& side_;
-  coro::system_entropy entropy_;
-  const std::uint64_t writer_ = entropy_.next();
+  const std::uint64_t writer_ = new_id();
   std::unique_ptr<client::client> client_; ///< belongs to the loop
   bool has_answered_ = false;
 

@@ -52,8 +52,9 @@ void standby_keys::copy_page() {
 std::vector<kv::source_record> standby_keys::copied_part(const source_changes& changes) const {
   std::vector<kv::source_record> records = changes.records();
   if (target_.is_copying()) std::erase_if(records, [this](const auto& r) { return r.key >= target_.head().copied_to; });
-  if (changes_a_key_twice(records)) throw start_over{.lacks_history = true};
-  return records;
+  if (!changes_a_key_twice(records)) return records;
+  target_.tell("a transaction of the source has changed one key twice. Only a new copy gets past that");
+  throw start_over{.lacks_history = true};
 }
 
 void standby_keys::note_anchor(const std::vector<kv::source_record>& records) {

@@ -13,6 +13,7 @@ namespace {
 /// Events wait while a page is compared, so it is small.
 constexpr std::uint64_t page_keys = 1000;
 constexpr std::uint64_t page_bytes = std::uint64_t{512} * 1024;
+constexpr std::size_t bound_bytes_max = 4096;
 /// The pause after a page, in times of that page. So the source spends at most a twentieth of one CPU.
 constexpr int pause_factor = 19;
 constexpr auto pause_after_compaction = std::chrono::milliseconds(100);
@@ -50,9 +51,12 @@ verifier::verdict verifier::compare_page(const std::string& from, const std::str
 
   mirror::pb::RangeRequest range;
   range.set_key(from);
-  range.set_range_end(v.next_key.value_or(end));
+  // A request has no space for two of the longest keys.
+  const bool is_long = v.next_key && v.next_key->size() > bound_bytes_max;
+  range.set_range_end(is_long ? kv::prefix_end(v.next_key->substr(0, bound_bytes_max)) : v.next_key.value_or(end));
   range.set_revision(when == source_at::same ? static_cast<std::int64_t>(at.value()) : 0);
   range.set_limit(static_cast<std::int64_t>(page.kvs.size()) + 1);
+  const auto is_beyond = [&v](const std::string& key) { return v.next_key && key >= *v.next_key; };
   auto own = page.kvs.begin();
   for (bool more = true; more;) {
     mirror::pb::RangeResponse theirs;
@@ -61,12 +65,13 @@ verifier::verdict verifier::compare_page(const std::string& from, const std::str
       range.set_limit(1);
     source_.check(s, theirs.header());
     for (const mvccpb::KeyValue& pair : theirs.kvs()) {
+      if (is_beyond(pair.key())) break;
       while (when == source_at::later && own != page.kvs.end() && own->key < pair.key()) ++own; // deleted since
       if (own != page.kvs.end() && own->key < pair.key()) return {.different = std::string(own->key)};
       const kv::key_value_view* const match = own != page.kvs.end() && own->key == pair.key() ? &*own++ : nullptr;
       if (!may_descend(record_of(pair), match, at)) return {.different = pair.key()};
     }
-    more = theirs.more() && !theirs.kvs().empty();
+    more = theirs.more() && !theirs.kvs().empty() && !is_beyond(theirs.kvs().rbegin()->key());
     if (more) range.set_key(theirs.kvs().rbegin()->key() + '\0');
   }
   if (when == source_at::same && own != page.kvs.end()) v.different = own->key;

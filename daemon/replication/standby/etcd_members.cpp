@@ -1,0 +1,115 @@
+#include "daemon/replication/standby/etcd_members.hpp"
+
+#include "daemon/replication/mirror/change_feed.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <chrono>
+#include <set>
+
+namespace quorumd::standby {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t addresses_bytes_max = 2048;
+constexpr auto dial_timeout = 1s;
+constexpr auto answer_timeout = 1500ms;
+/// A proxy without a server behind it closes a connection within this time.
+constexpr auto closing_time = 50ms;
+
+/// Reads `HOST:PORT` with or without a scheme. Nothing for anything else, such as a Unix socket.
+std::optional<coro::endpoint> endpoint_in(std::string_view url) {
+  if (const std::size_t scheme = url.find("://"); scheme != std::string_view::npos) {
+    if (!url.starts_with("http")) return std::nullopt;
+    url.remove_prefix(scheme + 3);
+  }
+  const std::size_t colon = url.rfind(':');
+  coro::endpoint e;
+  if (colon == std::string_view::npos ||
+      std::from_chars(url.data() + colon + 1, url.data() + url.size(), e.port).ec != std::errc())
+    return std::nullopt;
+  url = url.substr(0, colon);
+  e.host = url.starts_with('[') ? url.substr(1, url.size() - 2) : url;
+  return e;
+}
+
+coro::task<bool> stays_open(coro::loop* l, coro::network* plain, coro::endpoint at) {
+  const auto dialed = co_await plain->connect(*l, std::move(at), dial_timeout);
+  if (!dialed) co_return false;
+  co_await l->timers().sleep_for(closing_time);
+  std::array<std::byte, 1> greeting{};
+  const auto read = (*dialed)->read_some(greeting);
+  co_return read.has_value() || coro::would_block(read.error());
+}
+
+} // namespace
+
+void etcd_members::note() {
+  std::set<std::string> clients;
+  std::set<std::string> peers;
+  for (const coro::endpoint& e : source_.settings().endpoints) clients.insert(coro::to_string(e));
+  const auto list = source_.call<mirror::pb::MemberListResponse>("Cluster/MemberList", mirror::pb::MemberListRequest());
+  for (const mirror::pb::Member& m : list.members()) {
+    for (const std::string& url : m.clienturls())
+      if (const auto e = endpoint_in(url)) clients.insert(coro::to_string(*e));
+    // A firewall may guard this port, and each dial would then lengthen the pause.
+    for (const std::string& url : m.peerurls())
+      if (const auto e = endpoint_in(url); e && holds_connection(*e)) peers.insert(coro::to_string(*e));
+  }
+  std::size_t bytes = 0;
+  for (const auto* all : {&clients, &peers})
+    for (const std::string& address : *all) bytes += address.size();
+  if (bytes > addresses_bytes_max) throw refusal("the source has too many addresses");
+  *target_.notes().mutable_members() = {clients.begin(), clients.end()};
+  *target_.notes().mutable_peers() = {peers.begin(), peers.end()};
+}
+
+fence::service etcd_members::check() {
+  fence::service all = fence::service::ended;
+  std::set<std::string> taken_over; // the hosts, whose other port may be quorumd's too
+  for (const std::string& address : target_.notes().members()) {
+    const auto e = endpoint_in(address);
+    if (!e) continue;
+    if (const auto seen = ask(*e))
+      all = std::max(all, *seen);
+    else
+      taken_over.insert(e->host);
+  }
+  if (all != fence::service::ended) return all;
+  const bool is_stopping = std::ranges::any_of(target_.notes().peers(), [&](const std::string& address) {
+    const auto e = endpoint_in(address);
+    return e && !taken_over.contains(e->host) && holds_connection(*e);
+  });
+  return is_stopping ? fence::service::unknown : fence::service::ended;
+}
+
+std::optional<fence::service> etcd_members::ask(const coro::endpoint& at) {
+  std::unique_ptr<connection>& c = connections_[coro::to_string(at)];
+  if (!c) {
+    mirror::side one = source_.settings();
+    one.endpoints = {at};
+    one.timeout = answer_timeout;
+    one.gives_up = true;
+    c = std::make_unique<connection>(std::move(one));
+  }
+  try {
+    const auto status = mirror::status_of(c->member, {});
+    if (!status) return fence::service::unknown;
+    if (status->has_quorumd_history() || status->header().cluster_id() != target_.notes().cluster())
+      return std::nullopt;
+    const bool has_written = mirror::revision_of(status->header().revision()) > target_.current();
+    return has_written ? fence::service::unfenced : fence::service::continues;
+  } catch (const failure&) {
+    c.reset();
+  }
+  return holds_connection(at) ? fence::service::unknown : fence::service::ended;
+}
+
+bool etcd_members::holds_connection(const coro::endpoint& at) {
+  const mirror::side& s = source_.settings();
+  return s.thread.result_of(s.loop, stays_open(&s.loop, &plain_, at));
+}
+
+} // namespace quorumd::standby

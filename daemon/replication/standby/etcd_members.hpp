@@ -1,0 +1,45 @@
+#pragma once
+
+#include "daemon/replication/standby/fence.hpp"
+
+#include <map>
+#include <memory>
+#include <string>
+
+namespace quorumd::standby {
+
+/// Finds out when the last member of a fenced etcd has stopped.
+///
+/// A member without a quorum still serves reads, and a frozen one will again. So an address counts as stopped only if it
+/// takes no connection, closes it, or belongs to another cluster. A stopping member serves on for seconds after it has
+/// closed a client port. It closes its port for other members last, so that one must be closed too.
+class etcd_members {
+ public:
+  etcd_members(mirror::remote& source, coro::network& plain, standby_client& target)
+      : source_(source)
+      , plain_(plain)
+      , target_(target) {}
+
+  /// Writes the addresses into the checkpoint. The endpoints may name only some members, or a balancer. Throws a refusal.
+  void note();
+  [[nodiscard]] fence::service check();
+
+ private:
+  struct connection {
+    explicit connection(mirror::side s)
+        : side(std::move(s)) {}
+    const mirror::side side;
+    mirror::remote member{side};
+  };
+
+  /// Nothing: another cluster has taken the address over.
+  [[nodiscard]] std::optional<fence::service> ask(const coro::endpoint& at);
+  [[nodiscard]] bool holds_connection(const coro::endpoint& at);
+
+  mirror::remote& source_;
+  coro::network& plain_;
+  standby_client& target_;
+  std::map<std::string, std::unique_ptr<connection>> connections_; ///< a log-in may take long
+};
+
+} // namespace quorumd::standby
