@@ -155,6 +155,11 @@ enum class bug : std::uint8_t {
   follow_wiped_home,  ///< a link takes a new home for the old one
   skip_proof,         ///< a link trusts the id of a home, whatever its timelines say
 
+  // daemon/replication/standby
+  open_before_caught_up, ///< a standby opens without the revisions that came just before the fence
+  forget_last_leases,    ///< a promotion omits the leases that were granted just before the fence
+  abort_keeps_fence,     ///< an abort does not open the source again
+
   // keyspaces
   own_delivery_numbers,  ///< each keyspace numbers its deliveries, so the client port's cache mixes them up
   read_ignores_queue,    ///< a keyspace counts the entries in its queue as applied

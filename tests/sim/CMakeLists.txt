@@ -17,7 +17,7 @@ target_link_libraries(quorumd_sim_etcd PRIVATE quorumd_etcd_messages PkgConfig::
 # Clusters, their faults, and the checks of their protocols.
 quorumd_library(sim_nodes
   SOURCES disk_trials.cpp log_damage.cpp sim_files.cpp sim_disk.cpp process.cpp machine.cpp cluster.cpp committed_changes.cpp edited_file.cpp
-          plan.cpp axes.cpp surroundings.cpp nemesis.cpp member_changes.cpp client_host.cpp snapshot_lender.cpp keyspaces/group_checker.cpp
+          plan.cpp axes.cpp surroundings.cpp nemesis.cpp added_cluster.cpp member_changes.cpp client_host.cpp snapshot_lender.cpp keyspaces/group_checker.cpp
           raft/raft_checker.cpp raft/raft_member.cpp raft/durable_log.cpp raft/promise_checker.cpp
           hotstuff/agreement_checker.cpp hotstuff/false_batches.cpp
           hotstuff/false_snapshots.cpp hotstuff/hotstuff_checker.cpp hotstuff/hotstuff_plan.cpp hotstuff/liar.cpp
@@ -38,12 +38,17 @@ quorumd_library(sim_usage
           usage/route_settings.cpp usage/routed_tenants.cpp usage/stalled_reader.cpp usage/tenant_life.cpp
   USES quorumd_sim_clients quorumd_telemetry quorumd_tls)
 
+# A tenant that moves to another cluster and back, with the real replicator.
+quorumd_library(sim_standby
+  SOURCES standby/command_process.cpp standby/move_operator.cpp standby/moving_client.cpp standby/tenant_move.cpp
+  USES quorumd_sim_usage quorumd_standby)
+
 # Whole runs, and the searches among them.
 quorumd_library(sim_cluster
   SOURCES mutants.cpp overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
           features.cpp archives.cpp backups.cpp operator_acts.cpp quota_filler.cpp lasting/degradation.cpp lasting/probes.cpp lasting/work_meter.cpp
           hotstuff/charter_change.cpp sites/copy_checker.cpp sites/location.cpp sites/lost_history.cpp sites/site_clients.cpp sites/sites.cpp
-  USES quorumd_sim_clients quorumd_sim_usage quorumd_bug_names quorumd_cli)
+  USES quorumd_sim_clients quorumd_sim_usage quorumd_sim_standby quorumd_bug_names quorumd_cli)
 if(NOT QUORUMD_SANITIZE) # sanitizers must keep their own allocator
   find_library(TCMALLOC_DEBUG tcmalloc_minimal_debug REQUIRED)
   target_compile_definitions(quorumd_sim_cluster PRIVATE QUORUMD_OTHER_ALLOCATOR="${TCMALLOC_DEBUG}")
@@ -105,7 +110,9 @@ else()
   add_test(NAME sim/short-sweep COMMAND quorumd_sim --seeds 1..30)
   add_test(NAME sim/short-hotstuff COMMAND quorumd_sim --hotstuff --seeds 31..100)
   add_test(NAME sim/short-sites COMMAND quorumd_sim --sites --seeds 31..100)
-  set_tests_properties(sim/short-sweep sim/short-hotstuff sim/short-sites PROPERTIES TIMEOUT 900 LABELS part PROCESSORS ${processors})
+  add_test(NAME sim/short-standby COMMAND quorumd_sim --with standby --seeds 31..200)
+  set_tests_properties(sim/short-sweep sim/short-hotstuff sim/short-sites sim/short-standby
+                       PROPERTIES TIMEOUT 900 LABELS part PROCESSORS ${processors})
   add_test(NAME sim/determinism COMMAND quorumd_sim --seeds 1001..1020 --twice)
   set_tests_properties(sim/determinism PROPERTIES TIMEOUT 3600 LABELS "sim;long" PROCESSORS ${processors})
 endif()

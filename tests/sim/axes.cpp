@@ -72,6 +72,8 @@ void have_keyspaces(plan& o, prng p) {
   o.routes = p.below(3) == 0;
   o.closes_default = o.routes && !o.load.users && !o.links && p.coin();
   if (o.closes_default) o.load.lines = o.load.api_clients = o.load.informers = 0; // they have no certificates
+  o.standby = !o.closes_default && p.below(4) == 0;
+  if (o.standby) stretch(o, 20s);
 }
 
 void have_small_quota(plan& o) {
@@ -194,7 +196,7 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
   o.load.users = root.fork(139).below(8) == 0;
   if (root.fork(130).below(4) == 0) have_keyspaces(o, root.fork(131));
   if (prng p = root.fork(128); o.lasting == lasting_fault::none && p.coin()) o.act = draw_act(o, p);
-  const bool is_long = o.links || o.has_groups() || o.lasting != lasting_fault::none;
+  const bool is_long = o.links || o.standby || o.has_groups() || o.lasting != lasting_fault::none;
   if (is_long && root.fork(129).below(8) != 0) beat_slowly(o);
 }
 

@@ -112,6 +112,8 @@ enum class counter : std::size_t {
   lock_holders,
   inspections,
   routed_answers,
+  promotions_of_standbys,
+  aborted_promotions,
   count,
 };
 
@@ -224,6 +226,8 @@ inline constexpr std::array<counter_info, static_cast<std::size_t>(counter::coun
     {"holders of a lock", true},
     {"members inspected", true},
     {"answers by a route", true},
+    {"promotions of a standby", true},
+    {"aborts of a promotion", true},
 }};
 
 class counters {

@@ -30,6 +30,7 @@ constexpr std::array paired_features{
     feature{"deletion-grace", [](const plan& p) { return p.group.grace.length_s != 0; }},
     feature{"maintenance", [](const plan& p) { return p.maintenance; }},
     feature{"routes", [](const plan& p) { return p.routes; }},
+    feature{"standby", [](const plan& p) { return p.standby; }},
     feature{"sessions", [](const plan& p) { return p.load.session_clients != 0; }},
     feature{"watches", [](const plan& p) { return p.load.watchers != 0; }},
     feature{"etcd", [](const plan& p) { return p.load.api_clients != 0; }},

@@ -2,6 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 
+#include <cxxabi.h>
 #include <sys/mman.h>
 #include <ucontext.h>
 
@@ -39,6 +40,15 @@ void change_begins(void** /*fake*/, const void* /*bottom*/, std::size_t /*bytes*
 void change_ends(void* /*fake*/, const void** /*bottom*/, std::size_t* /*bytes*/) {}
 #endif
 
+/// The exceptions that a thread throws or handles, as the Itanium C++ ABI lays them out. A fiber may pause in a
+/// handler, so it needs its own.
+struct exceptions_in_flight {
+  void* caught = nullptr;
+  unsigned uncaught = 0;
+
+  void swap_with_thread() { std::swap(*this, *reinterpret_cast<exceptions_in_flight*>(abi::__cxa_get_globals())); }
+};
+
 } // namespace
 
 struct fiber::state {
@@ -65,6 +75,7 @@ struct fiber::state {
   void* fake_inside = nullptr; ///< AddressSanitizer's data about the stack that is left
   const void* outside_bottom = nullptr;
   std::size_t outside_bytes = 0;
+  exceptions_in_flight exceptions;
   bool paused = false;
 };
 
@@ -75,9 +86,11 @@ void fiber::state::enter() {
   paused = false;
   running_ = this;
   void* fake_outside = nullptr;
+  exceptions.swap_with_thread();
   change_begins(&fake_outside, bottom(), stack_bytes);
   ::swapcontext(&outside, &inside);
   change_ends(fake_outside, nullptr, nullptr);
+  exceptions.swap_with_thread();
   running_ = nullptr;
 }
 

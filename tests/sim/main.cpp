@@ -44,7 +44,7 @@ the same moments, and what is left out moves no other:
   --without KIND,...     without crash, crash-within-write, crash-all, stop, partition, one-way, cut, pause, slow-disk,
                          full-disk, failing-sync, slow-candidate, crash-candidate, split, change, line, garble,
                          flips, sessions, leases, watches, port, edits, etcd, keyspaces, backups, lasting,
-                         users, links, quota, locks, maintenance, archives, routes, operator
+                         users, links, quota, locks, maintenance, archives, routes, standby, operator
   --clients N  --nodes N  --trouble-ms N
   --plain PART,...       these have their defaults: costs, network, lines, workers, log, consensus, node, snapshots, streams
 

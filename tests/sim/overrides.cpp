@@ -127,6 +127,7 @@ void overrides::apply(plan& p) const {
   if (without_others.contains("maintenance")) p.maintenance = false;
   if (without_others.contains("archives")) p.archives = false;
   if (without_others.contains("routes") || p.load.keyspaces == 0) p.routes = p.closes_default = false;
+  if (without_others.contains("standby") || p.load.keyspaces == 0) p.standby = false;
   if (without_others.contains("operator") || (p.act == operator_act::delete_keyspace && p.load.keyspaces == 0) ||
       (p.act == operator_act::remove_leader && p.spares == 0))
     p.act = operator_act::none;

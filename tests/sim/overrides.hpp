@@ -16,7 +16,7 @@ namespace quorumd::sim {
 /// Everything that a run can leave out besides the kinds of faults.
 inline constexpr auto other_things = std::to_array<std::string_view>(
     {"flips", "sessions", "leases", "watches", "port", "edits", "etcd", "keyspaces", "backups", "lasting", "users",
-     "links", "quota", "locks", "maintenance", "archives", "routes", "operator"});
+     "links", "quota", "locks", "maintenance", "archives", "routes", "standby", "operator"});
 /// Parts of a plan that can have their defaults.
 inline constexpr std::array<std::string_view, 9> plan_parts{"costs",     "network", "lines",     "workers", "log",
                                                             "consensus", "node",    "snapshots", "streams"};

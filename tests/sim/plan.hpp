@@ -197,6 +197,7 @@ struct plan {
   bool xfs = false;         ///< a new file needs some free space
   bool routes = false;      ///< tenants arrive by port, server name and certificate
   bool closes_default = false;
+  bool standby = false;      ///< a tenant moves to another cluster and back
   bool damages_ends = false; ///< the log of a member that is down loses its end, on one disk at a time
   host_id first_host = 1;    ///< a node's id is its host
 

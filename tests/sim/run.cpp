@@ -22,6 +22,7 @@
 #include "tests/sim/quota_filler.hpp"
 #include "tests/sim/renewals.hpp"
 #include "tests/sim/sites/sites.hpp"
+#include "tests/sim/standby/tenant_move.hpp"
 #include "tests/sim/tenants.hpp"
 #include "tests/sim/timing/cluster_weather.hpp"
 #include "tests/sim/timing/timing_drills.hpp"
@@ -69,6 +70,7 @@ class run final : private cluster::listener {
     if (plan_.maintenance) add<inspector>();
     if (plan_.archives) add<archives>();
     if (plan_.links) sites_ = &add<sites>(script_);
+    if (plan_.standby) add<tenant_move>(script_);
   }
 
   run_result result() {
@@ -116,7 +118,7 @@ class run final : private cluster::listener {
     if (weather_) weather_->stop();
     if (users_) users_->stop();
     cluster_.shut_down();
-    if (sites_ != nullptr) sites_->shut_down();
+    for (const auto& w : workloads_) w->shut_down();
     return r;
   }
 
@@ -145,7 +147,7 @@ class run final : private cluster::listener {
     while (good() && !condition()) {
       const bool more = clock_.step(limit);
       cluster_.after_step();
-      if (sites_ != nullptr) sites_->after_step();
+      for (const auto& w : workloads_) w->after_step();
       if (coverage_ != nullptr) look_at_coverage();
       if (!more && clock_.now() >= limit) return condition();
     }

@@ -13,6 +13,10 @@ class workload {
   virtual void start(coro::time_point until) = 0;
   /// All faults are healed, and those tasks have ended. It makes its last checks, and leaves the cluster idle.
   virtual void finish() {}
+  /// After every step of the scheduler.
+  virtual void after_step() {}
+  /// The run has ended, perhaps early. It ends its own clusters and processes.
+  virtual void shut_down() {}
 };
 
 } // namespace quorumd::sim

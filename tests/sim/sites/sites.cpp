@@ -20,11 +20,6 @@ bool are_in_two_clusters(host_id a, host_id b) {
 }
 } // namespace
 
-sites::added_cluster::added_cluster(cluster& beside, plan p, fault_script& script)
-    : settings(std::move(p))
-    , nodes(beside.clock(), settings, beside.counts(), &beside.network())
-    , faults(beside.clock(), nodes, settings, script, beside.counts()) {}
-
 sites::sites(client_host& h, fault_script& script)
     : host_(h)
     , check_every_(1s + std::chrono::floor<std::chrono::seconds>(10 * main_.the_plan().log_worker.most +
@@ -60,29 +55,12 @@ sites::sites(client_host& h, fault_script& script)
 }
 
 cluster& sites::add_cluster(std::uint64_t nodes, fault_script& script) {
-  const plan& beside = main_.the_plan();
-  plan p{.seed = beside.seed,
-         .nodes = nodes,
-         .visit_cost = beside.visit_cost,
-         .network = beside.network,
-         .transport = beside.transport,
-         .faults = beside.faults};
-  p.first_host = first_added_host + added_.size() * hosts_a_cluster;
-  p.wal.segment_bytes = 131'072;
-  p.wal.reserve_bytes = 65'536;
-  p.group.raft.election_ticks = std::max(p.group.raft.election_ticks, beside.group.raft.election_ticks); // as distant
-  p.group.slice_cost = beside.group.slice_cost;
-  p.garble_pause_most = beside.garble_pause_most == 0s ? 0h : 24h; // its frames have the same time limit
-  p.fault_pause_most = 4 * pause_most_;
-  p.down_most = 4s;
-  return added_.emplace_back(main_, std::move(p), script).nodes;
+  const host_id first = first_added_host + added_.size() * hosts_a_cluster;
+  return added_.emplace_back(main_, added_cluster::shape{first, nodes, 4 * pause_most_}, script).nodes();
 }
 
 void sites::start(coro::time_point until) {
-  for (added_cluster& c : added_) {
-    c.nodes.boot_all();
-    c.faults.start();
-  }
+  for (added_cluster& c : added_) c.start();
   limit_copies(main_.the_plan().copy_limit_bytes);
   start_clients(until);
   strike();
@@ -99,10 +77,7 @@ void sites::limit_copies(std::uint64_t bytes) {
 }
 
 void sites::after_step() {
-  for (added_cluster& c : added_) {
-    c.nodes.after_step();
-    if (!c.nodes.wrong().empty()) main_.complain(c.nodes.wrong());
-  }
+  for (added_cluster& c : added_) c.after_step();
   for (lost_history& l : losses_)
     if (l.after_step() && !is_healed_) after_loss(l.at);
   if (clock_.now() < look_again_) return;
@@ -158,10 +133,7 @@ void sites::heal() {
   is_healed_ = true;
   wide_.weather = nullptr;
   main_.network().set_wide_area(wide_);
-  for (added_cluster& c : added_) {
-    c.faults.stop();
-    c.nodes.heal();
-  }
+  for (added_cluster& c : added_) c.heal();
 }
 
 void sites::settle() {
@@ -303,8 +275,8 @@ void sites::expect_rest(coro::time_point began) {
 
 void sites::shut_down() {
   is_healed_ = true;
-  for (added_cluster& c : added_) c.faults.stop();
-  for (added_cluster& c : added_) c.nodes.shut_down();
+  for (added_cluster& c : added_) c.stop_faults();
+  for (added_cluster& c : added_) c.nodes().shut_down();
   main_.network().set_wide_area({});
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tests/sim/nemesis.hpp"
+#include "tests/sim/added_cluster.hpp"
 #include "tests/sim/sites/lost_history.hpp"
 #include "tests/sim/sites/site_clients.hpp"
 #include "tests/sim/workload.hpp"
@@ -20,18 +20,10 @@ class sites final : public workload {
   void finish() override;
   /// Links and clients work again for a while. The copies must converge during the lasting fault.
   void resume();
-  /// Call it after every step of the scheduler.
-  void after_step();
-  void shut_down();
+  void after_step() override;
+  void shut_down() override;
 
  private:
-  struct added_cluster {
-    added_cluster(cluster& beside, plan p, fault_script& script);
-    const plan settings;
-    cluster nodes;
-    nemesis faults;
-  };
-
   [[nodiscard]] cluster& add_cluster(std::uint64_t nodes, fault_script& script);
   void start_clients(coro::time_point until);
   void strike();
