@@ -5,6 +5,7 @@ import shutil
 import signal
 import subprocess
 import time
+from collections.abc import Callable
 
 import damage
 from client import Client
@@ -32,9 +33,11 @@ class Faults:
         self._bad = self._draws.randrange(self._members.nodes)
         self.away: int | None = None
 
-    def run(self) -> None:
+    def run(self, beside: Callable[[], None]) -> None:
+        """Calls `beside` before each fault."""
         while self._situation.loading():
             self._situation.sleep(min(self._draws.between(0.3, 4), self._situation.load_ends - time.monotonic()))
+            beside()
             if self._situation.plan.faults and self._situation.loading():
                 getattr(self, self._draws.choice(self._situation.plan.faults))()
 

@@ -44,10 +44,11 @@ class Plan:
     groups: int = 1
     similar_values: bool = False  # otherwise they are random
     exceeds_memory: bool = False  # the quota of `default` does, and so may its keys
+    standby: bool = False  # another cluster follows the busiest keyspace
 
     def __str__(self) -> str:
         features = ["TLS"] * self.tls + ["users"] * self.users + ["similar values"] * self.similar_values
-        features += ["more keys than memory"] * self.exceeds_memory
+        features += ["more keys than memory"] * self.exceeds_memory + ["a standby"] * self.standby
         if len(self.keyspaces) > 1:
             features.append(f"{len(self.keyspaces)} keyspaces" + f" in {self.groups} groups" * (self.groups > 1))
         return ", ".join([f"{self.members} x {self.memory // MIB} MiB on {self.volume // MIB} MiB of {self.file_system}",
@@ -85,7 +86,7 @@ def draw_plan(seed: int, workloads: dict[str, float], bystanders: dict[str, floa
                 file_system=file_system, tls=draws.maybe(0.2), users=draws.maybe(0.2),
                 keyspaces=draw_keyspaces(draws, memory, volume), workloads=tuple(chosen),
                 faults=tuple(name for name, chance in faults.items() if draws.maybe(chance)),
-                seconds=draws.between(6, 24))
+                seconds=draws.between(6, 24), standby=Draws(f"{seed}/standby").maybe(0.25))
     if len(plan.keyspaces) > 1:
         plan = dataclasses.replace(plan, groups=draws.choice((1, 2, 4, 8)))
     if draws.maybe(0.6):

@@ -23,6 +23,7 @@ from monitor import Monitor
 from plan import Plan
 from refusals import Kind
 from situation import Abandoned, Situation
+from standby import Standby
 from workloads import accounts, bursts, commands, crowd, keys, leases, ledger, locks, maintenance, watches
 
 Workload = Callable[[Client], None]
@@ -50,6 +51,7 @@ class Round:
         self._stores = [Store(keyspace) for keyspace in plan.keyspaces]
         self._clients: list[Client] = []
         self._threads: list[threading.Thread] = []
+        self._standby: Standby | None = None
 
     def run(self, evidence: pathlib.Path) -> collections.Counter[str]:
         """Returns the round's tally. Keeps the logs of a round with findings in a folder below `evidence`."""
@@ -61,6 +63,8 @@ class Round:
             self._situation.abandoned = True
             monitor.close()
             self._situation.note("peaks in MiB: " + " ".join(str(life.peak_bytes >> 20) for life in self._members.lives.values()))
+            if self._standby:
+                self._standby.close()
             for i in self._members.running():
                 self._members.kill(i)
             for thread in self._threads:
@@ -108,12 +112,16 @@ class Round:
         faults.await_service()
         self._set_up(roots)
 
+        if self._plan.standby:
+            self._standby = Standby(self._client(busiest, "standby", "root"))
         self._load(busiest, ledgers)
-        faults.run()
+        faults.run(self._standby.disturb if self._standby else lambda: None)
         situation.note("the load has ended")
         faults.await_service()
         situation.calm_since = situation.clock.seconds
         self._join()
+        if self._standby:
+            self._guarded(self._standby.finish)
         self._check_service(roots, ledgers)
 
         if self._draws.maybe(0.3):
