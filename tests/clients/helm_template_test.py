@@ -77,7 +77,7 @@ class Template(unittest.TestCase):
         for setting, reason in (("autoJoin=true", "needs tls.secret"), ("auth.users[0].name=a", "needs auth.secret"),
                                 ("replicas=16", "at most 15"), ("replicas=three", "replicas"), ("replicas=null", "replicas"),
                                 ("networkPolicy.enabled=true,networkPolicy.clients=null", "needs a list"),
-                                ("image.pullPolicy=always", "pullPolicy"),
+                                ("image.pullPolicy=always", "pullPolicy"), ("standby.from=a,auth.secret=s", "after the promotion"),
                                 ("serviceAccount.annotations.a=b", "needs serviceAccount.create"),
                                 (f"{user}[0].read[0]=/app/", "a prefix twice"), (f"{user}[1].name=app", "app twice"),
                                 (f"{user}[0].read[0]=7", "in quotes"), (f"{user}[0].name=7", "name 7 in quotes"),

@@ -185,6 +185,31 @@ class Chart(unittest.TestCase):
         self.assertEqual([claim["spec"]["resources"]["requests"]["storage"] for claim in claims], ["32Gi"] * 4)
         with page:
             page.take("Archive and restore")  # test_restores runs it
+            page.take("Follow another store")  # and test_a_standby_takes_over_from_another_release this
+
+    def test_a_standby_takes_over_from_another_release(self):
+        self.secure()
+        self.sh("""quorumd cert issue old --host old.default.svc --host '*.old-members.default.svc'
+                   kubectl create secret generic old-tls --from-file=ca.crt --from-file=tls.crt=old.crt --from-file=tls.key=old.key""")
+        self.node.write("db.yaml", self.page.take("Install", "yaml") + SMALL)
+        self.addCleanup(self.sh, "helm uninstall old")
+        self.sh(f"helm install old {CHART} -f db.yaml --set tls.secret=old-tls,autoJoin=false,replicas=1 --wait")
+        self.client += " --user app:secret"
+        old = self.client.replace("db.default", "old.default")
+        soon(lambda: self.sh(f"{old} put /app/00 v"))
+        self.keys = 1
+
+        self.node.write("db.yaml", SECURE)
+        self.sh(self.page.take("Follow another store"))
+        self.sh("kubectl rollout status statefulset/db --timeout 5m")
+        soon(lambda: self.sh(f"{self.client} get /app/00 --stale"))
+        self.sh("kubectl delete pod db-0 db-1; kubectl rollout status statefulset/db --timeout 5m")
+        self.upgrade("--reuse-values")
+        soon(lambda: self.admin("standby promote"))
+        self.assertIn("is a standby", self.sh(f"{old} put /app/late v", check=False).stderr)
+        self.serves(3)
+        self.upgrade()
+        self.serves(3)
 
     def test_restores(self):
         self.secure()

@@ -20,7 +20,7 @@ checkMembers: true
 resources:
   requests: {cpu: 250m, memory: 1Gi}
   limits: {memory: 3Gi}
-# For the archiver, the container that adds the users, and the hook.
+# For the archiver, the replicator, the container that adds the users, and the hook.
 sidecarResources:
   requests: {cpu: 10m, memory: 32Mi}
   limits: {memory: 256Mi}
@@ -66,6 +66,12 @@ archive:
   secret: "" # a Secret with variables, such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL
   options: [] # for 'quorumd archive run', such as [--keep, 30d]
   archivers: 2
+
+# Makes the cluster a standby of etcd or quorumd. It gets the source's users, so auth.secret must be empty.
+standby:
+  from: "" # the source's client URLs, with commas between them
+  secret: "" # a Secret for the source, with any of ca.crt, tls.crt, tls.key, username and password
+  options: [] # for 'quorumd standby run', such as [--from-keyspace, blue]
 
 # With a time or a file, the pods only fill their empty volumes.
 restore:

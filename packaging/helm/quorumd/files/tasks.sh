@@ -61,3 +61,22 @@ keep_running() {
     wait $! || sleep 5
   done
 }
+
+# replicate OPTION...: runs the replicator until the standby is promoted, or until a person must decide.
+replicate() {
+  files=/etc/quorumd-source
+  [ ! -e $files/ca.crt ] || set -- "$@" --from-cacert $files/ca.crt
+  [ ! -e $files/tls.crt ] || set -- "$@" --from-cert $files/tls.crt --from-key $files/tls.key
+  if [ -e $files/username ]; then
+    set -- "$@" --from-user "$(cat $files/username)"
+    STANDBY_FROM_PASSWORD=$(cat $files/password)
+    export STANDBY_FROM_PASSWORD
+  fi
+  while :; do
+    admin standby run "$@" &
+    code=0
+    wait $! || code=$?
+    case $code in 0 | 64 | 71) idle ;; esac
+    sleep 5
+  done
+}

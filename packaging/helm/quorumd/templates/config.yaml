@@ -64,6 +64,15 @@ data:
     [ "${QUORUMD_NODE_NAME##*-}" -lt {{ int .Values.archive.archivers }} ] || idle
     keep_running quorumd archive run --socket /run/quorumd/admin.sock --to {{- include "quorumd.words" (prepend .Values.archive.options .Values.archive.to) }}
   {{- end }}
+  {{- if (.Values.standby).from }}
+  {{- if .Values.auth.secret }}
+  {{- fail "a standby gets the users of its source. Set auth.secret after the promotion, in place of standby.from" }}
+  {{- end }}
+  standby.sh: |
+    . /etc/quorumd/tasks.sh
+    [ "${QUORUMD_NODE_NAME##*-}" -lt 2 ] || idle
+    replicate --from {{- include "quorumd.words" (prepend (.Values.standby.options | default list) .Values.standby.from) }}
+  {{- end }}
   {{- with .Values.restore }}
   {{- if or .time .file }}
   restore.sh: |

@@ -112,12 +112,21 @@ spec:
           envFrom: {{ $variables }}
           {{ $shared }}
         {{- end }}
+        {{- if (.Values.standby).from }}
+        - name: standby
+          command: [sh, -e, /etc/quorumd/standby.sh]
+          resources: {{ toJson .Values.sidecarResources }}
+          {{ $shared }}
+          {{- if .Values.standby.secret }}
+            - {name: source, mountPath: /etc/quorumd-source}
+          {{- end }}
+        {{- end }}
         {{- end }}
       volumes:
         - {name: config, configMap: {name: {{ $objectName }}}}
         - {name: run, emptyDir: {}}
         - {name: scratch, emptyDir: {}}
-        {{- range $volume, $secret := dict "tls" .Values.tls.secret "passwords" .Values.auth.secret }}
+        {{- range $volume, $secret := dict "tls" .Values.tls.secret "passwords" .Values.auth.secret "source" (.Values.standby).secret }}
         {{- if $secret }}
         - {name: {{ $volume }}, secret: {secretName: {{ quote $secret }}, defaultMode: 288}} # mode 0440
         {{- end }}
