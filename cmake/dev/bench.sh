@@ -58,6 +58,7 @@ declare -A benchmarks=(
   [hotstuff]='quorumd: bench_runs hotstuff.py'
   [keyspaces]='quorumd bench_keyspaces_load: bench_runs keyspaces.py'
   [move]='quorumd: bench_runs move.py'
+  [standby]='quorumd bench_everyday: bench_runs standby.py'
   [security]='quorumd: tuned bench_security'
   [failover]='bench_failover_gap: tuned bench_failover'
   [apart]='bench_members_apart: bench_apart'
