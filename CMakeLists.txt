@@ -1,10 +1,11 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(quorumd VERSION 0.7.0 LANGUAGES CXX)
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  message(FATAL_ERROR
-    "GCC ${CMAKE_CXX_COMPILER_VERSION} destroys a temporary inside a co_await expression twice, so what it "
-    "builds from coroutines corrupts memory. Use clang 16 (./dev build does) or GCC 13 and later.")
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. "
+    "quorumd needs GCC ${oldest_GNU}, or clang ${oldest_Clang} with the standard library of that GCC.")
 endif()
 
 option(QUORUMD_WERROR "Make warnings errors, as the presets do" OFF)
@@ -21,9 +22,6 @@ if(NOT CMAKE_BUILD_TYPE AND PROJECT_IS_TOP_LEVEL)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-if(POLICY CMP0167) # finds Boost in the same way with every CMake, and without a warning in each folder
-  cmake_policy(SET CMP0167 OLD)
-endif()
 
 include(cmake/quorumd.cmake)
 

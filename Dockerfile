@@ -3,12 +3,18 @@
 FROM debian:bookworm-slim AS build
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-      clang-16 lld-16 cmake ninja-build libboost1.81-dev libboost-json1.81-dev libboost-program-options1.81-dev \
+      clang-22 lld-22 ninja-build libboost1.81-dev libboost-json1.81-dev libboost-program-options1.81-dev \
       capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libabsl-dev libxxhash-dev libzstd-dev liblz4-dev libssl-dev libsodium-dev \
       libprotobuf-dev protobuf-compiler libgoogle-perftools-dev libcrypt-dev libnghttp2-dev zlib1g-dev libminizip-dev libexpat1-dev pkgconf \
-      libclang-rt-16-dev llvm-16 python3 doctest-dev libflatbuffers-dev flatbuffers-compiler \
+      libclang-rt-22-dev llvm-22 python3 doctest-dev libflatbuffers-dev flatbuffers-compiler \
       ccache google-perftools etcd-client tzdata iproute2 e2fsprogs dpkg-dev ca-certificates \
  && rm -rf /var/lib/apt/lists/*
+# Debian's GCC and CMake are too old. The tuned build takes the standard library from this GCC.
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+RUN micromamba create -y -p /opt/gcc --override-channels -c conda-forge gxx=16 \
+ && micromamba create -y -p /opt/cmake --override-channels -c conda-forge cmake=4.4 \
+ && ln -s /opt/gcc/bin/g++ /opt/cmake/bin/cmake /usr/local/bin/ \
+ && echo /opt/gcc/lib >/etc/ld.so.conf.d/00-gcc.conf && ldconfig
 WORKDIR /src
 COPY . .
 # The image gets the tuned program, as the Debian package does. This step records the profile with clusters on loopback,

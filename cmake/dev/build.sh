@@ -18,7 +18,8 @@ type_named() {
 
 # configure TYPE: runs CMake, unless the build has these options already.
 configure() {
-  local type=$1 options=("-DCMAKE_CXX_COMPILER=$compiler") stamp
+  local type=$1 options=() stamp
+  [[ ! $type =~ ^(recording|tuned|fuzz|guided|tidy)$ ]] || install_packages "${clang_packages[@]}"
   if [ "$type" = tuned ]; then
     record_profile
     options+=("-DQUORUMD_PROFILE=$(readlink -f build/recording/profile)")
@@ -26,7 +27,7 @@ configure() {
     tests/mutants/patches apply || die "the patches with the deliberate bugs do not apply"
     options+=(-S "$PWD/build/patched" -B "$PWD/build/mutants")
   fi
-  stamp="${options[*]} $(sha256sum "$PWD"/CMake*Presets.json)"
+  stamp="${options[*]} ${CXX:-} $(sha256sum "$PWD"/CMake*Presets.json)"
   [ ! -f "build/$type/build.ninja" ] || [ "$(cat "build/$type/options" 2>/dev/null)" != "$stamp" ] || return 0
   say "Configuring build/$type"
   mkdir -p "build/$type"
@@ -39,14 +40,14 @@ configure() {
 # after its content, so another profile makes Ninja compile everything again.
 recorders=(quorumd bench_everyday bench_peers_load bench_watch_fan)
 record_profile() {
-  local folder=build/recording name
-  command -v "llvm-profdata$llvm" >/dev/null || die "the tuned build needs llvm-profdata$llvm"
+  local folder=build/recording name profdata
+  profdata=$(command -v llvm-profdata-22 || command -v llvm-profdata) || die "the tuned build needs llvm-profdata"
   build_type recording "${recorders[@]}"
   [[ -e $folder/profile && -z $(find -H $folder/quorumd tests/bench/peers -type f -newer $folder/profile) ]] && return
   say "Recording a profile"
   rm -rf $folder/raw $folder/profile $folder/*.profdata
   (LLVM_PROFILE_FILE=$PWD/$folder/raw/%p.profraw bench_python peers/train.py $folder)
-  "llvm-profdata$llvm" merge -o $folder/raw/all $folder/raw/*.profraw
+  "$profdata" merge -o $folder/raw/all $folder/raw/*.profraw
   name=$(sha256sum $folder/raw/all | cut -c 1-16).profdata
   mv $folder/raw/all "$folder/$name"
   ln -s "$name" $folder/profile

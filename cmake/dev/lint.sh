@@ -2,27 +2,27 @@
 
 setup_linters() {
   [ "$system" != debian-12 ] || install_packages "${lint_packages[@]}"
-  command -v clang-format-16 >/dev/null || die "the linters need Debian 12, or what it has in: ${lint_packages[*]}"
+  command -v clang-format-22 >/dev/null || die "the linters need Debian 12, or what it has in: ${lint_packages[*]}"
 }
 
 cmd_fmt() {
   local how=(-i)
   setup_linters
   [ "${1:-}" = --check ] && how=(--dry-run -Werror --ferror-limit=1)
-  git ls-files -z '*.hpp' '*.cpp' | xargs -0 -r clang-format-16 "${how[@]}"
+  git ls-files -z '*.hpp' '*.cpp' | xargs -0 -r clang-format-22 "${how[@]}"
 }
 
 # Any finding is an error. False ones are marked in the sources.
 # The examples, and the console's scripts that begin with @ts-check.
 # With a warm cache, mypy takes the soak's ignored import of protobuf for unused.
 check_types() {
-  command -v npm >/dev/null || install_packages nodejs npm
+  require Node.js 26 node --version
   mkdir -p build/types
   rm -f build/types/*.js
   cp docs/examples/javascript/*.{js,json} build/types
   npm ci --prefix build/types --ignore-scripts --no-audit --no-fund --prefer-offline --loglevel error >/dev/null &&
     build/types/node_modules/.bin/tsc -p build/types &&
-    build/types/node_modules/.bin/tsc --allowJs --noEmit --strict --target es2022 --module es2022 daemon/cli/console/page/main.js &&
+    build/types/node_modules/.bin/tsc --allowJs --noEmit --strict --target es2025 --module esnext daemon/cli/console/page/main.js &&
     mypy --strict --ignore-missing-imports --no-error-summary --cache-dir build/types/mypy docs/examples/python &&
     mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports --no-error-summary \
       --cache-dir build/types/mypy tests/bench/sites.py tests/bench/hotstuff.py tests/bench/keyspaces*.py tests/mutants/patches &&
@@ -60,7 +60,7 @@ new_sources() {
   git diff --name-only --no-renames --diff-filter=A $since -- '*.cpp'
 }
 
-# clang-tidy needs the commands of the debug build and the generated headers, but nothing compiled.
+# clang-tidy needs the commands of a debug build with clang, and the generated headers, but nothing compiled.
 cmd_tidy() {
   local files=("$@") older=() generated status=0
   cmd_setup
@@ -71,11 +71,11 @@ cmd_tidy() {
               mapfile -t older < <(recent_sources | sed -n 1,8p | grep -vxFf <(printf '%s\n' "${files[@]}")) ;;
   esac
   [ $((${#files[@]} + ${#older[@]})) -gt 0 ] || return 0
-  build_type debug build.ninja
-  mapfile -t generated < <(ninja -C build/debug -t targets all | sed -nE 's/^([^/].*\.(capnp|pb)\.h): .*/\1/p')
-  build_type debug "${generated[@]}"
-  tests/tidy/batches clang-tidy-16 build/debug "$(jobs_max)" "${files[@]}" || status=1
+  build_type tidy build.ninja
+  mapfile -t generated < <(ninja -C build/tidy -t targets all | sed -nE 's/^([^/].*\.(capnp|pb)\.h): .*/\1/p')
+  build_type tidy "${generated[@]}"
+  tests/tidy/batches clang-tidy-22 build/tidy "$(jobs_max)" "${files[@]}" || status=1
   # These differ from commit to commit. In the batches of the new sources, they would invalidate the cached results.
-  [ ${#older[@]} -eq 0 ] || tests/tidy/batches clang-tidy-16 build/debug "$(jobs_max)" "${older[@]}" || status=1
+  [ ${#older[@]} -eq 0 ] || tests/tidy/batches clang-tidy-22 build/tidy "$(jobs_max)" "${older[@]}" || status=1
   [ $status -eq 0 ] || die "clang-tidy found errors"
 }

@@ -1,24 +1,24 @@
-# ./dev setup: the compiler and the packages of this system.
+# ./dev setup: the packages of this system, and the check of its compiler.
 
-# The versions of clang and Boost on this system. On other systems than Debian, the script installs nothing.
+# The version of Boost on this system. On other systems than Debian, the script installs nothing.
 # shellcheck source=/dev/null
 system=$(. /etc/os-release 2>/dev/null && echo "${ID:-}-${VERSION_ID:-}") || true
 case $system in
-  debian-12) llvm=-16 boost=1.81 ;;
-  debian-13) llvm=-19 boost=1.83 ;;
-  *) llvm='' boost='' ;;
+  debian-12) boost=1.81 ;;
+  debian-13) boost=1.83 ;;
+  *) boost='' ;;
 esac
-compiler=${CXX:-clang++$llvm}
-[ -z "$llvm" ] || compiler=clang++$llvm
 
-packages=("clang$llvm" "lld$llvm" "libclang-rt$llvm-dev" "llvm$llvm" cmake ninja-build ccache "libboost$boost-dev"
+packages=(lld-22 ninja-build ccache "libboost$boost-dev"
   "libboost-json$boost-dev" "libboost-program-options$boost-dev" capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev
   libfmt-dev doctest-dev libabsl-dev libxxhash-dev libzstd-dev liblz4-dev libnghttp2-dev libssl-dev libsodium-dev libprotobuf-dev
   protobuf-compiler libcrypt-dev zlib1g-dev libgoogle-perftools-dev google-perftools etcd-client tzdata iproute2
   e2fsprogs pkgconf dpkg-dev libflatbuffers-dev flatbuffers-compiler libminizip-dev libexpat1-dev python3)
+# For the presets that use cmake/clang.cmake.
+clang_packages=(clang-22 libclang-rt-22-dev llvm-22)
 test_packages=(age zstd curl openssl procps python3-cryptography python3-etcd3 python3-etcd3gw python3-jwt strace xfsprogs)
-# Other versions of clang-format and clang-tidy judge differently, so the linters need Debian 12.
-lint_packages=(clang-format-16 clang-tidy-16 shellcheck pyflakes3 mypy)
+# Other versions of clang-format and clang-tidy judge differently. So do those of mypy, so the linters need Debian 12.
+lint_packages=(clang-format-22 clang-tidy-22 shellcheck pyflakes3 mypy)
 # Real clients and their dependencies. Without them, the tests in tests/clients are skipped.
 client_packages=("${test_packages[@]}" chromium etcd-server golang-go golang-etcd-server-dev libgrpc++-dev nghttp2-client
   patroni postgresql prometheus vde-wirefilter vdeplug python3-yaml containerd containernetworking-plugins iptables runc)
@@ -28,7 +28,9 @@ peer_packages=(etcd-server linux-perf nghttp2-client zookeeper libraft-dev libuv
 
 # shellcheck disable=SC2120 # the dispatcher passes the arguments of ./dev setup
 cmd_setup() {
-  if [ -n "$llvm" ]; then install_packages "${packages[@]}"; else check_programs; fi
+  require GCC 16 g++ -dumpfullversion
+  require CMake 4.4 cmake --version
+  if [ -n "$boost" ]; then install_packages "${packages[@]}"; else check_programs; fi
   case ${1:-} in
     '') ;;
     etcd) install_servers etcd-server ;;
@@ -37,20 +39,28 @@ cmd_setup() {
   esac
 }
 
+# require NAME VERSION COMMAND ...: the command must print that version or a later one. Debian's own are older.
+require() {
+  local found
+  found=$("${@:3}" 2>/dev/null | grep -m 1 -oE '[0-9]+(\.[0-9]+)+') || true
+  printf '%s\n' "$2" "$found" | sort -CV ||
+    die "quorumd needs $1 $2 or later, and '$3' is ${found:-missing}. See docs/internals/toolchain.md#compiler"
+}
+
 # CMake names a missing library later.
 check_programs() {
   local program missing=()
-  for program in "$compiler" ld.lld cmake ninja capnp protoc flatc pkg-config python3; do
+  for program in ld.lld ninja capnp protoc flatc pkg-config python3; do
     command -v "$program" >/dev/null || missing+=("$program")
   done
   [ ${#missing[@]} -gt 0 ] || [ ! -d build ] || return 0
-  say "This is not Debian 12 or 13, so nothing is installed. The build needs clang 16 and Boost 1.81 or later versions,"
+  say "This is not Debian 12 or 13, so nothing is installed. The build needs Boost 1.81 or later,"
   say "and what Debian has in these packages: ${packages[*]}"
   [ ${#missing[@]} -eq 0 ] || die "these programs are missing: ${missing[*]}"
 }
 
 setup_clients() {
-  command -v npm >/dev/null || client_packages+=(nodejs npm) # other packages than Debian's contain both
+  require Node.js 26 node --version
   install_servers "${client_packages[@]}"
   command -v micromamba >/dev/null || return 0
   from_conda minio minio minio-server
@@ -67,7 +77,7 @@ from_conda() {
 # policy-rc.d prevents the packages from starting their services, such as PostgreSQL and etcd.
 install_servers() {
   local policy=/usr/sbin/policy-rc.d
-  if [ -e $policy ] || [ "$EUID" -ne 0 ] || [ -z "$llvm" ]; then
+  if [ -e $policy ] || [ "$EUID" -ne 0 ] || [ -z "$boost" ]; then
     install_packages "$@"
     return
   fi
@@ -81,7 +91,7 @@ install_servers() {
 
 install_packages() {
   local missing=() package as_root=()
-  [ -n "$llvm" ] || { say "This also needs what Debian has in these packages: $*"; return; }
+  [ -n "$boost" ] || { say "This also needs what Debian has in these packages: $*"; return; }
   for package in "$@"; do
     [ "$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null || true)" = installed ] || missing+=("$package")
   done

@@ -1,8 +1,8 @@
 # cmake -S . -B build && cmake --build build
 # With -DQUORUMD_GIT=URL, it builds the library from that repository instead of using an installed one.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(quorumd_examples CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 
 if(QUORUMD_GIT)
   include(FetchContent)
