@@ -56,7 +56,7 @@ bad_address expected(const std::string& why, std::string_view text) {
 /// The error in a host without brackets; empty if there is none.
 std::string_view complaint_about_host(const std::string& host) {
   if (host.empty()) return "the host is missing (0.0.0.0 is every interface)";
-  if (host.find(':') != std::string::npos) return "an IPv6 address goes in brackets";
+  if (host.contains(':')) return "an IPv6 address goes in brackets";
   if (host.find_first_not_of("0123456789.") == std::string::npos)
     return is_ipv4(host) ? "" : "that is not an IPv4 address";
   return is_host_name(host) ? "" : "that is not a host name";
@@ -99,7 +99,7 @@ boost::system::result<address, bad_address> read_address(std::string_view text, 
 
 std::string address::text() const {
   if (is_socket()) return host;
-  const bool brackets = host.find(':') != std::string::npos;
+  const bool brackets = host.contains(':');
   return (brackets ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
@@ -155,8 +155,7 @@ boost::system::result<url, bad_address> parse_url(std::string_view text) {
                        in_quotes(text));
   rest.remove_prefix(rest.starts_with("://") ? 3 : 1);
   if (!is_socket && rest.ends_with('/')) rest.remove_suffix(1);
-  if (!is_socket && rest.find('/') != std::string_view::npos)
-    return bad_address("expected a URL without a path, got " + in_quotes(text));
+  if (!is_socket && rest.contains('/')) return bad_address("expected a URL without a path, got " + in_quotes(text));
   const std::string place =
       is_socket ? std::string(rest) : absl::StrReplaceAll(std::string(rest), {{"%25", "%"}}); // RFC 6874
   const auto at = parse_place((is_socket ? "unix://" : rest.starts_with(':') ? "0.0.0.0" : "") + place);
@@ -165,7 +164,7 @@ boost::system::result<url, bad_address> parse_url(std::string_view text) {
 }
 
 boost::system::result<url, bad_address> parse_url_or_place(std::string_view text, bool tls) {
-  if (text.find('/') != std::string_view::npos) return parse_url(text);
+  if (text.contains('/')) return parse_url(text);
   const auto at = parse_place(text);
   if (!at) return at.error();
   return url{*at, tls};

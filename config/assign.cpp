@@ -52,7 +52,7 @@ complaint take_address(const address_value& spec, settings& to, std::string_view
 }
 
 complaint take_path(const path_value& spec, settings& to, std::string_view text) {
-  if (text.empty() || text.find('\0') != std::string_view::npos) return unlike(spec, text);
+  if (text.empty() || text.contains('\0')) return unlike(spec, text);
   if (text.size() > spec.bytes_max)
     return "expected " + expectation(spec) + ", got one of " + std::to_string(text.size()) +
            " bytes: " + in_quotes(text);

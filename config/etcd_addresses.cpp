@@ -25,12 +25,7 @@ std::string member_name_for(std::string name) {
   if (valid_name(name)) return name;
   const std::string hash = name_for(name).substr(0, 8);
   name.resize(std::min<std::size_t>(name.size(), 55));
-  std::ranges::replace_if(
-      name,
-      [](char c) {
-        return !valid_name(std::string{'a', c});
-      },
-      '_');
+  std::ranges::replace_if(name, [](char c) { return !valid_name(std::string{'a', c}); }, '_');
   name.erase(0, name.find_first_not_of("._-"));
   return name + (name.empty() ? "" : "-") + hash;
 }

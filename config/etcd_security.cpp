@@ -97,8 +97,7 @@ void versions_and_ciphers(translation& t) {
   for (const std::string& s : suites) {
     if (!s.starts_with("TLS_"))
       t.wrong("cipher-suites", "expected names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, got " + in_quotes(s));
-    has_modern |= s.starts_with("TLS_ECDHE_") &&
-                  (s.find("_GCM_") != std::string::npos || s.find("_CHACHA20_") != std::string::npos);
+    has_modern |= s.starts_with("TLS_ECDHE_") && (s.contains("_GCM_") || s.contains("_CHACHA20_"));
   }
   if (!has_modern)
     t.note("cipher-suites", "TLS 1.2 is off, because the list has no suite with ECDHE and AES-GCM or ChaCha20");

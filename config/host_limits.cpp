@@ -38,7 +38,7 @@ std::int64_t number_in_file(const std::filesystem::path& file) {
 }
 
 bool lists_controller(const std::string& list, const std::string& controller) {
-  return ("," + list + ",").find("," + controller + ",") != std::string::npos;
+  return ("," + list + ",").contains("," + controller + ",");
 }
 
 /// The process's group in the hierarchy of that controller. Version 2 has the empty name.

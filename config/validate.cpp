@@ -335,7 +335,7 @@ class checker {
          "expected 0, or at least 4, got " + std::to_string(s_.auth.bcrypt_cost));
     const std::string methods =
         " RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA, HS256, HS384, HS512,";
-    rule(methods.find(" " + s_.auth.jwt_method + ",") != std::string::npos, {"auth.jwt_method"},
+    rule(methods.contains(" " + s_.auth.jwt_method + ","), {"auth.jwt_method"},
          "expected one of" + methods + " got " + in_quotes(s_.auth.jwt_method));
   }
 

@@ -77,8 +77,7 @@ std::optional<quantity> take_quantity(std::string_view& text) {
 /// One letter counts as it is written, since `M` is no minute; longer words count in any case.
 bool is_named(const unit& u, std::string_view word) {
   if (u.name == word) return true;
-  return word.size() > 1 &&
-         u.others.find(" " + absl::AsciiStrToLower(std::string(word)) + " ") != std::string_view::npos;
+  return word.size() > 1 && u.others.contains(" " + absl::AsciiStrToLower(std::string(word)) + " ");
 }
 
 template <std::size_t N>

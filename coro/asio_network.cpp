@@ -246,7 +246,7 @@ result<std::unique_ptr<acceptor>> listen_at(loop& owner, const typename Protocol
 
 /// A killed process leaves its socket behind. Other files stay, and so does a socket on which a process listens.
 void remove_stale_socket(loop& owner, const std::string& path) {
-  struct stat there {};
+  struct stat there{};
   if (::lstat(path.c_str(), &there) != 0 || !S_ISSOCK(there.st_mode)) return;
   error_code error;
   asio_stream<local>::socket probe(owner.get_executor());

@@ -30,7 +30,7 @@ std::string endpoint::certified_host() const {
 
 std::string to_string(const endpoint& e) {
   if (!e.socket_path().empty()) return e.host;
-  const bool v6 = e.host.find(':') != std::string::npos;
+  const bool v6 = e.host.contains(':');
   return (v6 ? "[" + e.host + "]" : e.host) + ":" + std::to_string(e.port);
 }
 
@@ -42,7 +42,7 @@ std::optional<endpoint> parse_endpoint(std::string_view text) {
   if (host.front() == '[') {
     if (host.back() != ']' || host.size() <= 2) return std::nullopt;
     host = host.substr(1, host.size() - 2);
-  } else if (host.find(':') != std::string_view::npos) {
+  } else if (host.contains(':')) {
     return std::nullopt;
   }
   // The resolver takes a C string, so it would ignore everything after a zero byte.
@@ -68,7 +68,7 @@ std::optional<endpoint> parse_url(std::string_view text) {
   if (name == "unix" || name == "unixs")
     return has_slashes || rest.starts_with('/') ? socket_at(rest, s) : std::nullopt;
   if (!has_slashes || (name != "http" && name != "https")) return std::nullopt;
-  auto at = rest.find(',') == std::string_view::npos ? parse_endpoint(rest) : std::nullopt;
+  auto at = !rest.contains(',') ? parse_endpoint(rest) : std::nullopt;
   if (!at) return at;
   at->scheme = s;
   if (const std::size_t zone = at->host.find("%25"); zone != std::string::npos) at->host.erase(zone + 1, 2); // RFC 6874

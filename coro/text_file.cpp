@@ -43,7 +43,7 @@ file_text text_of_path(const std::string& path, std::size_t bytes_max) {
 } // namespace
 
 file_text read_text_file(const std::string& path, std::size_t bytes_max) {
-  struct stat s {};
+  struct stat s{};
   if (::stat(path.c_str(), &s) != 0 || !S_ISFIFO(s.st_mode)) return text_of_path(path, bytes_max);
   // A pipe can be read only once in a process, and any thread may ask for it.
   static std::mutex mutex;

@@ -8,8 +8,7 @@ namespace quorumd::wire {
 void absences::note(node_id id, absence a, coro::time_point now) {
   // Other machines choose parts of the reason, and it ends up in texts that must be UTF-8.
   a.reason.resize(std::min(a.reason.size(), reason_bytes_max));
-  std::ranges::replace_if(
-      a.reason, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(a.reason, [](char c) { return c < ' ' || c > '~'; }, '?');
   const std::lock_guard lock(mutex_);
   if (nodes_.size() >= nodes_max && !nodes_.contains(id)) return;
   noted& last = nodes_[id];

@@ -15,7 +15,7 @@ namespace ip = boost::asio::ip;
 /// An IPv4 address is mapped to IPv6, so that both ways to write it are equal.
 std::optional<ip::address_v6::bytes_type> address_in(std::string_view text) {
   if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
-  if (text.find('\0') != std::string_view::npos) return std::nullopt; // the parser would stop there
+  if (text.contains('\0')) return std::nullopt; // the parser would stop there
   boost::system::error_code no_address;
   const ip::address a = ip::make_address(std::string(text), no_address);
   if (no_address) return std::nullopt;

@@ -74,19 +74,18 @@ class ballot {
 
 /// Whether the node votes in the configuration. In a joint configuration, either half counts.
 [[nodiscard]] inline bool is_voter(const configuration& members, node_id id) {
-  const auto in = [id](const std::vector<node_id>& set) { return std::find(set.begin(), set.end(), id) != set.end(); };
+  const auto in = [id](const std::vector<node_id>& set) { return std::ranges::contains(set, id); };
   return in(members.voters) || in(members.outgoing);
 }
 
 /// Whether the node votes and will still vote after a change under way.
 [[nodiscard]] inline bool stays_voter(const configuration& members, node_id id) {
-  return std::find(members.voters.begin(), members.voters.end(), id) != members.voters.end();
+  return std::ranges::contains(members.voters, id);
 }
 
 /// Whether the node belongs to the configuration, as a voter or as a learner.
 [[nodiscard]] inline bool is_member(const configuration& members, node_id id) {
-  return is_voter(members, id) ||
-         std::find(members.learners.begin(), members.learners.end(), id) != members.learners.end();
+  return is_voter(members, id) || std::ranges::contains(members.learners, id);
 }
 
 } // namespace quorumd::raft

@@ -79,7 +79,7 @@ void core::state::receive(node_id from, const heartbeat_response& m) {
 }
 
 bool core::state::witnessed(node_id id) const {
-  return std::find(witnesses.begin(), witnesses.end(), id) != witnesses.end();
+  return std::ranges::contains(witnesses, id);
 }
 
 // The last index for which the voter's acknowledgement counts. A witness counts only for entries that another member
@@ -166,9 +166,7 @@ bool core::state::heard_lately(const follower_progress& p) const {
 
 node_id core::state::transfer_target(std::span<const node_id> except) const {
   const follower_progress* best = nullptr;
-  const auto among = [](std::span<const node_id> ids, node_id id) {
-    return std::find(ids.begin(), ids.end(), id) != ids.end();
-  };
+  const auto among = [](std::span<const node_id> ids, node_id id) { return std::ranges::contains(ids, id); };
   if (leading() != nullptr)
     for (const follower_progress& p : peers)
       if (stays_voter(members(), p.id()) && !witnessed(p.id()) && !among(unfit, p.id()) && heard_lately(p) &&

@@ -23,8 +23,8 @@ constexpr std::uint64_t free_bytes_least = std::uint64_t{1} << 30;
 
 /// The size of the file if it may be freed in steps, otherwise 0.
 std::uint64_t bytes_to_reap(int fd) {
-  struct stat file {};
-  struct statvfs volume {};
+  struct stat file{};
+  struct statvfs volume{};
   if (::fstat(fd, &file) != 0 || ::fstatvfs(fd, &volume) != 0 || file.st_nlink != 0) return 0;
   const auto bytes = static_cast<std::uint64_t>(file.st_size);
   return std::uint64_t{volume.f_bavail} * volume.f_frsize < free_bytes_least + 4 * bytes ? 0 : bytes;

@@ -231,7 +231,7 @@ result<void> inspect_wal(file_system& fs, const std::string& given, const inspec
     const result<void> walked = walk.segment(join(path, name));
     if (!walked) return walked;
   }
-  const result<void> whole = walk.whole(path.find('/') == std::string::npos ? "./" + path : path);
+  const result<void> whole = walk.whole(!path.contains('/') ? "./" + path : path);
   if (!whole) return whole;
   if (segments == 0) return error(error_code::not_found, path, "there are no log segments here");
   return {};

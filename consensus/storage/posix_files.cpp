@@ -39,7 +39,7 @@ std::string as_argument(const std::string& path) {
 }
 
 bool is_own_data_directory(const std::string& path) {
-  struct stat s {};
+  struct stat s{};
   return ::stat((path + "/LOCK").c_str(), &s) == 0 && ::stat((path + "/wal").c_str(), &s) == 0 &&
          ::stat(path.c_str(), &s) == 0 && s.st_uid == ::geteuid();
 }
@@ -47,7 +47,7 @@ bool is_own_data_directory(const std::string& path) {
 /// Names the owner of the file, and says how this process gets access. A command changes only a new directory or this
 /// user's data directory, because any other may hold the files of other programs.
 std::string repair_of_access(const std::string& path, bool makes_directory) {
-  struct stat s {};
+  struct stat s{};
   const bool is_missing = ::stat(path.c_str(), &s) != 0 && errno == ENOENT;
   std::string existing = path;
   while (::stat(existing.c_str(), &s) != 0 && existing != "/" && existing != ".") existing = parent_of(existing);
@@ -102,19 +102,19 @@ class descriptor {
 
 /// Returns false and sets errno on failure.
 bool give_to_owner_of(const std::string& directory, int fd) {
-  struct stat s {};
+  struct stat s{};
   return ::stat(directory.c_str(), &s) == 0 && ::fchown(fd, s.st_uid, s.st_gid) == 0;
 }
 
 /// Opens the file a second time, for writes that are durable at once. Reads still use the page cache. Only file systems
 /// that are known to keep it consistent with such writes get them.
 descriptor open_through(const std::string& path, int fd) {
-  struct statfs volume {};
+  struct statfs volume{};
   if (::fstatfs(fd, &volume) != 0 || (volume.f_type != EXT4_SUPER_MAGIC && volume.f_type != XFS_SUPER_MAGIC))
     return descriptor(-1);
   descriptor through(uninterrupted([&] { return ::open(path.c_str(), O_WRONLY | O_DIRECT | O_DSYNC | O_CLOEXEC); }));
-  struct stat a {};
-  struct stat b {};
+  struct stat a{};
+  struct stat b{};
   const bool is_same =
       ::fstat(fd, &a) == 0 && ::fstat(through.get(), &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
   return is_same ? std::move(through) : descriptor(-1);
@@ -196,7 +196,7 @@ class posix_file final : public file {
   }
 
   [[nodiscard]] result<std::uint64_t> size() override {
-    struct stat s {};
+    struct stat s{};
     if (::fstat(fd_.get(), &s) != 0) return failed("stat", path_, errno);
     return static_cast<std::uint64_t>(s.st_size);
   }
@@ -267,7 +267,7 @@ result<void> posix_files::rename(const std::string& from, const std::string& to)
 }
 
 result<void> posix_files::remove(const std::string& path) {
-  struct stat s {};
+  struct stat s{};
   const bool large = ::lstat(path.c_str(), &s) == 0 && S_ISREG(s.st_mode) &&
                      static_cast<std::uint64_t>(s.st_size) >= file_reaper::large_bytes;
   descriptor fd(large ? ::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1);
@@ -316,7 +316,7 @@ result<void> posix_files::make_directory(const std::string& path) {
     }
     if (slash == std::string::npos) break;
   }
-  struct stat s {};
+  struct stat s{};
   if (::stat(path.c_str(), &s) != 0) return failed("stat", path, errno);
   if (!S_ISDIR(s.st_mode)) return error(error_code::io, path, "this is a file, but must be a directory");
   return {};
@@ -338,7 +338,7 @@ result<std::unique_ptr<file_lock>> posix_files::lock(const std::string& path) {
 }
 
 result<std::uint64_t> posix_files::free_bytes(const std::string& path) {
-  struct statvfs s {};
+  struct statvfs s{};
   if (uninterrupted([&] { return ::statvfs(path.c_str(), &s); }) != 0) return failed("statvfs", path, errno);
   return std::uint64_t{s.f_bavail} * s.f_frsize;
 }

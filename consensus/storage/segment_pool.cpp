@@ -263,7 +263,7 @@ result<void> segment_pool::step() {
   return {};
 }
 
-void segment_pool::add_spare(segment s, std::uint64_t wal_stats::*counter) {
+void segment_pool::add_spare(segment s, std::uint64_t wal_stats::* counter) {
   const std::lock_guard lock(mutex_);
   QUORUMD_INVARIANT(s.sequence == next_taken_ + ready_.size() + spares_.size(),
                     "prepared segments follow the log's last one without a gap");

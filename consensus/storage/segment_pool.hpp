@@ -131,7 +131,7 @@ class segment_pool {
   [[nodiscard]] std::string reserve_path() const { return join(directory_, reserve_name); }
   [[nodiscard]] std::string path_of(std::uint64_t sequence) const;
   [[nodiscard]] result<std::unique_ptr<file>> make_ready(const segment& s);
-  void add_spare(segment s, std::uint64_t wal_stats::*counter);
+  void add_spare(segment s, std::uint64_t wal_stats::* counter);
 
   file_system& fs_;
   const std::string directory_;

@@ -130,8 +130,8 @@ result<void> append_to_log(file_system& fs, const std::string& directory, const 
                            coro::entropy& random, std::span<const group_snapshot> snapshots,
                            std::span<const write> last) {
   const auto accept_loss = [](const lost_end&) { return result<void>(); };
-  result<opened_log> opened = recover_log(
-      fs, directory, options, random, [snapshots] { return snapshots; }, {}, {}, accept_loss);
+  result<opened_log> opened =
+      recover_log(fs, directory, options, random, [snapshots] { return snapshots; }, {}, {}, accept_loss);
   if (!opened) return opened.error();
   segment_pool pool(fs, directory, options);
   log_engine engine(std::move(*opened), options, random, pool);

@@ -47,7 +47,7 @@ std::pair<std::string, kv::admin_level> split_level(const std::string& item) {
 admin_socket::opened admin_socket::open(coro::loop& owner, coro::network& net, const std::string& path) {
   if (path.size() >= sizeof(sockaddr_un::sun_path))
     return {nullptr, nullptr, "the admin socket " + path + ": the path is longer than 107 bytes"};
-  struct stat there {};
+  struct stat there{};
   if (::lstat(path.c_str(), &there) == 0 && !S_ISSOCK(there.st_mode))
     return {nullptr, nullptr,
             "the admin socket " + path + ": this path exists and is not a socket. Set listen.admin to another path"};

@@ -21,18 +21,17 @@ bool is_bare_host(std::string_view text) {
 }
 
 std::optional<coro::endpoint> parse_one(std::string_view text) {
-  const bool is_url = text.find("://") != std::string_view::npos;
+  const bool is_url = text.contains("://");
   for (const std::string_view scheme : {"http://", "https://"}) {
     if (!text.starts_with(scheme)) continue;
     text.remove_prefix(scheme.size());
     if (text.ends_with('/')) text.remove_suffix(1);
     break;
   }
-  if (text.empty() || text.starts_with("unix:") || text.starts_with('/') || text.find("://") != std::string_view::npos)
-    return std::nullopt;
+  if (text.empty() || text.starts_with("unix:") || text.starts_with('/') || text.contains("://")) return std::nullopt;
   std::string spelled(text);
   if (is_bare_host(text)) {
-    if (text.find(':') != std::string_view::npos && !text.ends_with(']')) spelled = "[" + spelled + "]";
+    if (text.contains(':') && !text.ends_with(']')) spelled = "[" + spelled + "]";
     spelled += ":2379";
   }
   auto at = is_url ? coro::parse_url("http://" + spelled) : coro::parse_endpoint(spelled);

@@ -97,7 +97,7 @@ std::vector<watched_range> watch_hub::watching(std::string_view key, std::size_t
       r.watches += g->size;
       for (std::size_t i = 0; i < std::min(g->in_step.size(), clients_max); ++i) {
         const std::string_view name = g->in_step[i]->to->sink->name();
-        const bool is_new = std::find(r.clients.begin(), r.clients.end(), name) == r.clients.end();
+        const bool is_new = !std::ranges::contains(r.clients, name);
         if (!name.empty() && is_new && r.clients.size() < clients_max) r.clients.push_back(name);
       }
     }

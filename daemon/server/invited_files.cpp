@@ -18,7 +18,7 @@ constexpr const char* key_file = "tls-member.key";
 
 struct terms_line {
   const char* key;
-  tls_use tls_terms::*value;
+  tls_use tls_terms::* value;
 };
 constexpr std::array<terms_line, 3> all_terms{{{"tls.members", &tls_terms::members},
                                                {"tls.clients", &tls_terms::clients},

@@ -238,7 +238,7 @@ bool began_plain(const config::settings& s, storage::file_system& files) {
 
 coro::endpoint endpoint_of(const std::string& item) {
   const config::url u = *config::parse_url_or_place(item, false);
-  const bool is_url = item.find('/') != std::string::npos;
+  const bool is_url = item.contains('/');
   return {u.at.host, u.at.port, !is_url ? coro::scheme::unsaid : u.tls ? coro::scheme::tls : coro::scheme::plain};
 }
 

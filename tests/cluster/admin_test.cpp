@@ -42,7 +42,7 @@ TEST_CASE("the admin socket serves root and the users in the configuration") {
   c.start(0);
   ::umask(before);
   c.wait_healthy(0);
-  struct stat s {};
+  struct stat s{};
   REQUIRE(::stat(c.socket(0).c_str(), &s) == 0);
   REQUIRE((s.st_mode & 0777) == 0666);
   REQUIRE(c.run({"put", "key", "value", "--socket", c.socket(0)}).code == 0);
@@ -53,7 +53,7 @@ TEST_CASE("the admin socket serves root and the users in the configuration") {
   const command_result denied = as_user(c, 0, nobody, {"get", "key"});
   REQUIRE(denied.code == 2);
   REQUIRE(denied.output.empty());
-  REQUIRE(denied.errors.find("user 65534 is neither root") != std::string::npos);
+  REQUIRE(denied.errors.contains("user 65534 is neither root"));
   REQUIRE(c.logged_within(0, "denied on the admin socket: user 65534", seconds(20)));
 
   REQUIRE(c.stop(0) == 0);

@@ -115,12 +115,12 @@ TEST_CASE("without a quorum, the answer says that nothing was changed") {
                                                                  "3s", "--endpoint", c.endpoint(alone)}));
   for (const auto& p : puts) {
     REQUIRE(p->end(seconds(20)) == 2);
-    CHECK_MESSAGE(p->errors().find("no quorum") != std::string::npos, p->errors());
-    CHECK(p->errors().find("unknown") == std::string::npos);
+    CHECK_MESSAGE(p->errors().contains("no quorum"), p->errors());
+    CHECK(!p->errors().contains("unknown"));
   }
   const command_result got = c.run({"get", "key", "--timeout", "1s", "--endpoint", c.endpoint(alone)});
   REQUIRE(got.code == 2);
-  REQUIRE_MESSAGE(got.errors.find("no quorum") != std::string::npos, got.errors);
+  REQUIRE_MESSAGE(got.errors.contains("no quorum"), got.errors);
   for (std::size_t i = 0; i < c.size(); ++i)
     if (i != alone) c.resume(i);
   c.wait_all_healthy();
@@ -145,7 +145,7 @@ TEST_CASE("a silent member that is listed first costs a fraction of the time") {
   // A transaction that only reads has no unknown outcome.
   const command_result read = c.run({"txn", "--timeout", "6s", "--endpoint", endpoints}, "\nget key\n\n");
   REQUIRE_MESSAGE(read.code == 0, read.errors);
-  REQUIRE(read.output.find("value") != std::string::npos);
+  REQUIRE(read.output.contains("value"));
 }
 
 // The first endpoint is a working member without a connection to the others. It says so after a fraction of the time.
@@ -182,7 +182,7 @@ TEST_CASE("a read with a maximum age needs no leader while the age is known") {
   CHECK(c.at(asked, {"get", "key", "--max-age", "30s", "--count-only"}).output == "1\n");
   const command_result young = c.at(asked, {"get", "key", "--max-age", "1ms", "--timeout", "1s"});
   CHECK(young.code == 2);
-  CHECK(young.errors.find("no quorum") != std::string::npos);
+  CHECK(young.errors.contains("no quorum"));
   CHECK(c.at(asked, {"get", "key", "--max-age", "1s", "--stale"}).code == 64);
   for (std::size_t i = 0; i < c.size(); ++i)
     if (i != asked) c.resume(i);
@@ -213,7 +213,7 @@ TEST_CASE("an import leaves a silent member") {
   REQUIRE_MESSAGE(code == 0, read_file(c.folder() + "/import.err"));
   REQUIRE(read_file(c.folder() + "/import.out") == "acknowledged 20000\n");
   const std::string note = read_file(c.folder() + "/import.err");
-  REQUIRE_MESSAGE(note.find("sent again; each takes effect once") != std::string::npos, note);
+  REQUIRE_MESSAGE(note.contains("sent again; each takes effect once"), note);
   REQUIRE(std::stoul(note.substr(note.find("note: ") + 6)) <= 1024);
   c.resume(first);
   c.check_all_hold(words);
@@ -242,8 +242,8 @@ TEST_CASE("a member that continues does not apply an earlier line of an import")
   c.wait_healthy(first);
   const command_result got = c.at(first, {"get", "key", "-w", "json"});
   REQUIRE(got.code == 0);
-  CHECK_MESSAGE(got.output.find("\"value\":\"new\"") != std::string::npos, got.output);
-  CHECK_MESSAGE(got.output.find("\"version\":2") != std::string::npos, got.output); // the first attempt had no effect
+  CHECK_MESSAGE(got.output.contains("\"value\":\"new\""), got.output);
+  CHECK_MESSAGE(got.output.contains("\"version\":2"), got.output); // the first attempt had no effect
 }
 
 // No member answers an import any more. It ends after --timeout without an acknowledgement.
@@ -281,7 +281,7 @@ TEST_CASE("an export leaves a silent member and keeps its revision") {
   REQUIRE_MESSAGE(code == 0, exported.errors());
   const std::string& out = exported.output();
   REQUIRE(std::count(out.begin(), out.end(), '\n') == static_cast<std::ptrdiff_t>(words.size()));
-  REQUIRE(out.find("zzz/late") == std::string::npos);
+  REQUIRE(!out.contains("zzz/late"));
   REQUIRE(missing(words, out).empty());
 }
 
@@ -302,7 +302,7 @@ TEST_CASE("an export keeps its revision through automatic compaction") {
     REQUIRE(c.anywhere({"import", "-"}, to_lines(overwrites)).code == 0);
   }
   const auto compacted = [&] {
-    return c.anywhere({"get", words[0].key, "--revision", revision}).errors.find("compacted") != std::string::npos;
+    return c.anywhere({"get", words[0].key, "--revision", revision}).errors.contains("compacted");
   };
   REQUIRE(eventually(compacted, seconds(20)));
   const auto code = exported.end(seconds(20));
@@ -322,7 +322,7 @@ TEST_CASE("an export that needs too much history fails and names the limit") {
   for (std::size_t round = 1; round <= 2; ++round)
     REQUIRE(c.anywhere({"import", "-"}, to_lines(large_words(8000, round))).code == 0);
   REQUIRE(exported.end(seconds(20)) == 2);
-  REQUIRE_MESSAGE(exported.errors().find("history.pinned_bytes_max") != std::string::npos, exported.errors());
+  REQUIRE_MESSAGE(exported.errors().contains("history.pinned_bytes_max"), exported.errors());
 }
 
 // The client refuses a put that is too large for every node and sends nothing. If the server refuses one, the
@@ -335,11 +335,11 @@ TEST_CASE("a request that is too large is told so, and the connection goes on") 
   const command_result put =
       c.run({"put", "key", "-", "--endpoint", c.endpoint(0)}, std::string(kv::widest_limits.bytes, 'x'));
   REQUIRE(put.code == 2);
-  REQUIRE_MESSAGE(put.errors.find("It was not sent") != std::string::npos, put.errors);
+  REQUIRE_MESSAGE(put.errors.contains("It was not sent"), put.errors);
 
   const command_result sent = c.run({"put", "key", "-", "--endpoint", c.endpoint(0)}, value);
   CHECK(sent.code == 2);
-  CHECK(sent.errors.find("limits.request_bytes_max, which is 1572864 bytes") != std::string::npos);
+  CHECK(sent.errors.contains("limits.request_bytes_max, which is 1572864 bytes"));
 
   raw_connection raw(c.client_place(0));
   wire::byte_buffer out;

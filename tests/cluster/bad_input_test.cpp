@@ -124,7 +124,7 @@ TEST_CASE("a client at the peer port learns the right port") {
   const command_result r =
       c.run({"get", "a", "--endpoint", members.ip + ":" + std::to_string(members.port), "--timeout", "2s"});
   CHECK(r.code != 0);
-  CHECK(r.errors.find("Use the one for clients (listen.client)") != std::string::npos);
+  CHECK(r.errors.contains("Use the one for clients (listen.client)"));
 }
 
 // Silent connections to the peer port are closed. However many there are, members can still connect.

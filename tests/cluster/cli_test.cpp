@@ -90,14 +90,14 @@ TEST_CASE("errors as JSON") {
   fill(c);
   const command_result line = c.at(0, {"txn", "-w", "json"}, "mod('a') > 0 x\n");
   CHECK(line.code == 64);
-  CHECK(YAML::Load(line.errors)["error"].as<std::string>().find("line 1, column 14") != std::string::npos);
+  CHECK(YAML::Load(line.errors)["error"].as<std::string>().contains("line 1, column 14"));
   CHECK(YAML::Load(line.errors)["exit_code"].as<int>() == 64);
   const command_result word = c.at(0, {"set", "-w", "json"});
   CHECK(YAML::Load(word.errors)["exit_code"].as<int>() == 64);
   const command_result server = c.at(0, {"get", "a", "--revision", "999999", "-w", "json"});
   CHECK(server.code == 2);
   CHECK(YAML::Load(server.errors)["code"].as<std::string>() == "store");
-  CHECK(YAML::Load(server.errors)["endpoint"].as<std::string>().find(':') != std::string::npos);
+  CHECK(YAML::Load(server.errors)["endpoint"].as<std::string>().contains(':'));
   const command_result absent = c.at(0, {"get", "nothing", "-w", "json"});
   CHECK(absent.code == 1);
   CHECK(absent.errors.empty());
@@ -124,7 +124,7 @@ TEST_CASE("hash compares the members' keys") {
   const std::size_t leader = c.wait_leader();
   const command_result partly = c.at(leader, {"hash"});
   CHECK(partly.code == 2);
-  CHECK_MESSAGE(partly.errors.find("not compared: " + c.node_name(away)) != std::string::npos, partly.errors);
+  CHECK_MESSAGE(partly.errors.contains("not compared: " + c.node_name(away)), partly.errors);
 }
 
 // While the store is above its quota, every member has the alarm, because all have the same data.
@@ -141,13 +141,13 @@ TEST_CASE("alarm list says why puts are refused") {
     return alarms.size() == 3 && alarms[0]["alarm"].as<std::string>() == "NOSPACE";
   };
   CHECK(eventually(all, seconds(10)));
-  CHECK(output(c, {"alarm", "list"}).find("storage.quota_bytes is 2MiB") != std::string::npos);
+  CHECK(output(c, {"alarm", "list"}).contains("storage.quota_bytes is 2MiB"));
 
   const std::size_t away = c.follower();
   c.kill(away);
   const command_result partly = c.at(c.wait_leader(), {"alarm", "list"});
   CHECK(partly.code == 0);
-  CHECK_MESSAGE(partly.errors.find("no answer from " + c.node_name(away)) != std::string::npos, partly.errors);
+  CHECK_MESSAGE(partly.errors.contains("no answer from " + c.node_name(away)), partly.errors);
   c.start(away);
   c.wait_all_healthy();
 

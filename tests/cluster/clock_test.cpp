@@ -67,7 +67,7 @@ TEST_CASE("clocks: wall clocks that jump by years") {
     std::this_thread::sleep_for(milliseconds(700));
   }
   run.finish(words.size());
-  const auto compacted = [&] { return read_old().errors.find("compacted") != std::string::npos; };
+  const auto compacted = [&] { return read_old().errors.contains("compacted"); };
   REQUIRE(eventually(compacted, seconds(20)));
   REQUIRE(eventually([&] { return c.anywhere({"get", "worker"}).code == 1; }, seconds(20)));
   c.check_all_hold(words);

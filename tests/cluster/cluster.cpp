@@ -382,8 +382,7 @@ launch import_launch(const std::string& endpoints, const std::string& output, co
   launch l;
   // A test may block the nodes for longer than an import waits without progress.
   l.arguments = {quorumd_program(), "import", "-", "--endpoint", endpoints};
-  if (std::find(more.begin(), more.end(), "--timeout") == more.end())
-    l.arguments.insert(l.arguments.end(), {"--timeout", "60s"});
+  if (!std::ranges::contains(more, "--timeout")) l.arguments.insert(l.arguments.end(), {"--timeout", "60s"});
   l.arguments.insert(l.arguments.end(), more.begin(), more.end());
   l.output = output;
   l.errors = errors;

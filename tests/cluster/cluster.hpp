@@ -110,9 +110,7 @@ class cluster {
   [[nodiscard]] const std::string& folder() const { return folder_; }
   [[nodiscard]] std::string config(std::size_t i) const { return folder_ + "/" + node_name(i) + ".yaml"; }
   [[nodiscard]] std::string log(std::size_t i) const;
-  [[nodiscard]] bool logged(std::size_t i, const std::string& text) const {
-    return log(i).find(text) != std::string::npos;
-  }
+  [[nodiscard]] bool logged(std::size_t i, const std::string& text) const { return log(i).contains(text); }
   [[nodiscard]] bool logged_within(std::size_t i, const std::string& text, milliseconds at_most) const;
   /// Writes a file into the folder and returns its path.
   std::string write_file(const std::string& name, const std::string& content) const;

@@ -63,8 +63,7 @@ launch etcdctl_of(cluster& c, std::size_t i, const std::string& name, const std:
 
 bool raised(cluster& c, std::size_t by, std::size_t of) {
   const command_result alarms = c.at(by, {"alarm", "list"});
-  return alarms.output.find(c.node_name(of)) != std::string::npos &&
-         alarms.output.find(" CORRUPT ") != std::string::npos;
+  return alarms.output.contains(c.node_name(of)) && alarms.output.contains(" CORRUPT ");
 }
 
 } // namespace
@@ -97,7 +96,7 @@ TEST_CASE("a state that differs only in a further group raises the alarm, and fa
   CHECK_FALSE(std::filesystem::exists(c.data(2) + "/corrupt")); // group 1 is sound
   const auto hash_fails = [&] {
     const command_result r = c.at(0, {"hash"});
-    return r.code == 1 && r.errors.find("of group 2") != std::string::npos;
+    return r.code == 1 && r.errors.contains("of group 2");
   };
   CHECK(eventually(hash_fails, seconds(30)));
   for (const std::size_t i : {0U, 2U}) {
@@ -106,7 +105,7 @@ TEST_CASE("a state that differs only in a further group raises the alarm, and fa
       std::string answer;
       return asks.send("POST /v3/maintenance/alarm HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: "
                        "2\r\n\r\n{}") &&
-             asks.closed_within(seconds(10), &answer) && answer.find("CORRUPT") != std::string::npos;
+             asks.closed_within(seconds(10), &answer) && answer.contains("CORRUPT");
     };
     CHECK(eventually(lists_alarm, seconds(30)));
   }
@@ -134,8 +133,8 @@ TEST_CASE("a member whose state differs serves nothing") {
   const auto refused = [&] {
     const command_result read = c.run({"get", "after", "--stale", "--endpoint", c.endpoint(odd), "--timeout", "2s"});
     const command_result write = c.run({"put", "a", "b", "--endpoint", c.endpoint(odd), "--timeout", "2s"});
-    return read.code != 0 && read.errors.find("its state differs from that of ") != std::string::npos &&
-           write.code != 0 && write.errors.find("its state differs from that of ") != std::string::npos;
+    return read.code != 0 && read.errors.contains("its state differs from that of ") && write.code != 0 &&
+           write.errors.contains("its state differs from that of ");
   };
   REQUIRE(refused());
   raw_connection asks(c.client_place(odd));
@@ -145,19 +144,18 @@ TEST_CASE("a member whose state differs serves nothing") {
   REQUIRE_MESSAGE(health.ends_with("{\"health\":\"false\",\"reason\":\"ALARM CORRUPT\"}"), health);
   const command_result verified = c.at(leader, {"status", "--verify"});
   REQUIRE(verified.code == 71);
-  REQUIRE_MESSAGE(verified.errors.find("the state of " + c.node_name(odd) + " differs from that of ") !=
-                      std::string::npos,
+  REQUIRE_MESSAGE(verified.errors.contains("the state of " + c.node_name(odd) + " differs from that of "),
                   verified.errors);
   succeeds(c.at(leader, {"put", "still", "here"}));
   if (has_etcdctl) {
     REQUIRE(watch->wait(seconds(10)).has_value()); // the watch ended with an error
-    REQUIRE(read_file(c.folder() + "/watch.err").find("etcdserver: corrupt cluster") != std::string::npos);
+    REQUIRE(read_file(c.folder() + "/watch.err").contains("etcdserver: corrupt cluster"));
     process get(etcdctl_of(c, odd, "get", {"get", "after"}));
     REQUIRE(get.wait(seconds(10)).has_value());
-    REQUIRE(read_file(c.folder() + "/get.err").find("DataLoss") != std::string::npos);
+    REQUIRE(read_file(c.folder() + "/get.err").contains("DataLoss"));
     process alarms(etcdctl_of(c, leader, "alarms", {"alarm", "list"}));
     REQUIRE(alarms.wait(seconds(10)) == 0);
-    REQUIRE(read_file(c.folder() + "/alarms.out").find(" alarm:CORRUPT") != std::string::npos);
+    REQUIRE(read_file(c.folder() + "/alarms.out").contains(" alarm:CORRUPT"));
   }
   // The others must not transfer the leadership to it.
   REQUIRE(c.at(leader, {"leader", "transfer", c.node_name(odd)}).code != 0);

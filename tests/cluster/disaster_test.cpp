@@ -13,7 +13,7 @@ namespace {
 
 bool holds(const std::string& pairs, const std::vector<word>& words) {
   for (const word& w : words)
-    if (pairs.find(w.key + "\t" + w.value + "\n") == std::string::npos) return false;
+    if (!pairs.contains(w.key + "\t" + w.value + "\n")) return false;
   return true;
 }
 
@@ -39,15 +39,15 @@ TEST_CASE("a survivor continues alone, and others join it") {
 
   const command_result busy = c.run({"recover", "--data-dir", c.data(0)});
   REQUIRE(busy.code == 70);
-  REQUIRE(busy.errors.find("running quorumd") != std::string::npos);
+  REQUIRE(busy.errors.contains("running quorumd"));
   for (std::size_t i = 0; i < 3; ++i) c.kill(i);
   const command_result looked = done(c.run({"recover", "--data-dir", c.data(0)}));
   REQUIRE(field(looked.output, "member") == "n1");
   const command_result unknown = c.run({"recover", "--data-dir", c.data(0), "--force-new-cluster"});
   REQUIRE(unknown.code == 64);
-  REQUIRE(unknown.errors.find("--peer HOST:PORT") != std::string::npos);
+  REQUIRE(unknown.errors.contains("--peer HOST:PORT"));
   const command_result forced = done(c.run({"recover", "--config", c.config(0), "--force-new-cluster"}));
-  REQUIRE(forced.output.find("n1 is now the only member") != std::string::npos);
+  REQUIRE(forced.output.contains("n1 is now the only member"));
 
   c.start(0);
   c.wait_healthy(0);
@@ -75,11 +75,8 @@ TEST_CASE("a survivor that had joined later continues alone") {
   c.start(1);
   done(c.at(0, {"member", "add", at_peer(c, 1)}));
   c.wait_healthy(1);
-  REQUIRE(eventually(
-      [&] {
-        return c.at(0, {"member", "list"}).output.find("learner") == std::string::npos;
-      },
-      seconds(20)));
+  REQUIRE(
+      eventually([&] { return c.at(0, {"member", "list"}).output.find("learner") == std::string::npos; }, seconds(20)));
   done(c.at(1, {"put", "after", "it joined"}));
   c.kill(0);
   c.kill(1);
@@ -115,7 +112,7 @@ TEST_CASE("a snapshot that was saved under load starts another cluster") {
   for (std::size_t i = 0; i < 3; ++i) {
     const command_result there = c.run({"snapshot", "restore", file, "--config", c.config(i)});
     REQUIRE(there.code == 64);
-    REQUIRE(there.errors.find("already: restore into an empty one") != std::string::npos);
+    REQUIRE(there.errors.contains("already: restore into an empty one"));
   }
   const std::string old = c.folder() + "/old";
   std::filesystem::rename(c.data(2), old);
@@ -130,8 +127,8 @@ TEST_CASE("a snapshot that was saved under load starts another cluster") {
   REQUIRE(holds(done(c.at(1, {"export"})).output, words));
   REQUIRE(done(c.at(0, {"get", "acknowledged"})).output == "before\n");
   const std::string json = done(c.at(0, {"put", "first", "write", "--output", "json"})).output;
-  REQUIRE(json.find("\"revision\":100") != std::string::npos);
-  REQUIRE(c.at(0, {"get", "first", "--revision", "5"}).errors.find("has been compacted") != std::string::npos);
+  REQUIRE(json.contains("\"revision\":100"));
+  REQUIRE(c.at(0, {"get", "first", "--revision", "5"}).errors.contains("has been compacted"));
 
   // A member that was not restored does not belong to this cluster.
   const std::string restored = c.data(2) + ".restored";
@@ -145,7 +142,7 @@ TEST_CASE("a snapshot that was saved under load starts another cluster") {
   c.start(2);
   c.wait_healthy(2);
   const command_result verified = done(c.at(0, {"status", "--verify"}));
-  REQUIRE(verified.output.find("n1, n2 and n3 are equal") != std::string::npos);
+  REQUIRE(verified.output.contains("n1, n2 and n3 are equal"));
   REQUIRE_FALSE(at_revision.empty());
 }
 
@@ -185,8 +182,7 @@ TEST_CASE("a snapshot without a majority, and invalid files") {
   REQUIRE_FALSE(std::filesystem::exists(nowhere + "/identity"));
   REQUIRE(c.run({"snapshot", "save"}).code == 64);
   REQUIRE(c.run({"snapshot", "burn", file}).code == 64);
-  REQUIRE(c.run({"snapshot", "status", file, "--stale"}).errors.find("only works with snapshot save") !=
-          std::string::npos);
+  REQUIRE(c.run({"snapshot", "status", file, "--stale"}).errors.contains("only works with snapshot save"));
   REQUIRE(c.run({"recover", "--data-dir", c.data(1), "--set", "node.name=x"}).code == 64);
   REQUIRE(c.run({"snapshot", "status", c.folder() + "/none"}).code == 64);
   REQUIRE(c.at(0, {"snapshot", "save", c.folder() + "/no/such/folder.snap"}).code != 0);
@@ -210,7 +206,7 @@ TEST_CASE("a watch notices that a restored cluster has replaced its own") {
   process ends(strict);
   process goes_on(follows);
   const auto has = [](const std::string& where, const std::string& what) {
-    return eventually([&] { return read_file(where).find(what) != std::string::npos; }, seconds(20));
+    return eventually([&] { return read_file(where).contains(what); }, seconds(20));
   };
   REQUIRE(has(strict.output, "put\tkey\t4\n"));
   REQUIRE(has(follows.output, "put\tkey\t4\n"));
@@ -220,12 +216,12 @@ TEST_CASE("a watch notices that a restored cluster has replaced its own") {
   c.start(0);
   c.wait_healthy(0);
   CHECK(ends.wait(seconds(20)) == 2);
-  CHECK(read_file(strict.errors).find("replaced the cluster") != std::string::npos);
+  CHECK(read_file(strict.errors).contains("replaced the cluster"));
   REQUIRE(has(follows.errors, "The watch continues from now"));
   REQUIRE(eventually(
       [&] {
         done(c.at(0, {"put", "key", "after the restore"}));
-        return read_file(follows.output).find("after the restore") != std::string::npos;
+        return read_file(follows.output).contains("after the restore");
       },
       seconds(20)));
 }

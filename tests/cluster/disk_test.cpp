@@ -29,7 +29,7 @@ std::string ballast(const std::string& data) {
 }
 
 void fill(const std::string& data) {
-  struct statvfs s {};
+  struct statvfs s{};
   REQUIRE(::statvfs(data.c_str(), &s) == 0);
   REQUIRE_MESSAGE(std::uint64_t{s.f_blocks} * s.f_frsize < std::uint64_t{1} << 30, "not a test's volume: ", data);
   const std::uint64_t free = std::uint64_t{s.f_bavail} * s.f_frsize;
@@ -99,7 +99,7 @@ TEST_CASE("a full disk refuses only puts") {
   };
   REQUIRE(eventually(refused, seconds(20)));
   REQUIRE(c.logged_within(leader, "puts are refused; deletes and compactions still work", seconds(5)));
-  REQUIRE(c.log(leader).find(c.data(leader)) != std::string::npos);
+  REQUIRE(c.log(leader).contains(c.data(leader)));
   REQUIRE(c.at(leader, {"get", words[0].key}).code == 0);
   REQUIRE(c.at(leader, {"del", words[0].key}).code == 0);
   command_result put; // a snapshot without room frees what it had taken, so for a moment there may be some
@@ -110,8 +110,8 @@ TEST_CASE("a full disk refuses only puts") {
   };
   const bool came = eventually(refused_by_name, seconds(20));
   REQUIRE_MESSAGE(came, "put: " << put.code << ' ' << put.output << put.errors);
-  REQUIRE_MESSAGE(put.errors.find(c.data(leader)) != std::string::npos, put.errors);
-  REQUIRE_MESSAGE(put.errors.find("bytes") != std::string::npos, put.errors);
+  REQUIRE_MESSAGE(put.errors.contains(c.data(leader)), put.errors);
+  REQUIRE_MESSAGE(put.errors.contains("bytes"), put.errors);
 
   std::filesystem::remove(ballast(c.data(leader)));
   const auto taken = [&] {

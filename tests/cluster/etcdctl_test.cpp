@@ -58,16 +58,16 @@ TEST_CASE("etcdctl puts, reads, deletes, compares and compacts through any membe
   CHECK(says(2, {"compaction", "4"}) == "compacted revision 4\n");
   const command_result gone = etcdctl(c, c.endpoint(0), {"get", "a", "--rev", "2"});
   CHECK(gone.code != 0);
-  CHECK(gone.errors.find("etcdserver: mvcc: required revision has been compacted") != std::string::npos);
+  CHECK(gone.errors.contains("etcdserver: mvcc: required revision has been compacted"));
 
   // Leases with etcdctl.
   std::string id = says(0, {"lease", "grant", "100"});
   id = id.substr(6, 16);
   CHECK(says(1, {"put", "l", "v", "--lease", id}) == "OK\n");
-  CHECK(says(2, {"lease", "timetolive", id, "--keys"}).find("granted with TTL(100s), remaining(") != std::string::npos);
-  CHECK(says(0, {"lease", "keep-alive", "--once", id}).find("keepalived with TTL(100)") != std::string::npos);
-  CHECK(says(1, {"lease", "list"}).find(id) != std::string::npos);
-  CHECK(says(1, {"lock", "m", "echo", "locked"}).find("locked") != std::string::npos);
+  CHECK(says(2, {"lease", "timetolive", id, "--keys"}).contains("granted with TTL(100s), remaining("));
+  CHECK(says(0, {"lease", "keep-alive", "--once", id}).contains("keepalived with TTL(100)"));
+  CHECK(says(1, {"lease", "list"}).contains(id));
+  CHECK(says(1, {"lock", "m", "echo", "locked"}).contains("locked"));
   CHECK(says(2, {"lease", "revoke", id}) == "lease " + id + " revoked\n");
   CHECK(says(0, {"get", "l"}).empty());
 
@@ -89,10 +89,10 @@ TEST_CASE("etcdctl puts, reads, deletes, compares and compacts through any membe
   const std::size_t begins = list.rfind('\n', at) == std::string::npos ? 0 : list.rfind('\n', at) + 1;
   CHECK(says(before, {"move-leader", list.substr(begins, at - begins)}).find("Leadership transferred") == 0);
   CHECK(c.wait_leader() == after);
-  CHECK(says(0, {"member", "list"}).find("started, n2, ") != std::string::npos);
+  CHECK(says(0, {"member", "list"}).contains("started, n2, "));
   const std::string status = done(etcdctl(c, c.endpoints(), {"endpoint", "status"})).output;
   CHECK(std::count(status.begin(), status.end(), '\n') == 3);
-  CHECK(status.find(", true, ") != std::string::npos); // one of them leads
+  CHECK(status.contains(", true, ")); // one of them leads
   // This checks all three members with a put.
   const command_result health = done(etcdctl(c, c.endpoints(), {"endpoint", "health"}));
   CHECK((health.output + health.errors).find("unhealthy") == std::string::npos);
@@ -138,17 +138,17 @@ TEST_CASE("etcdctl adds, promotes and removes members through any member") {
   const auto line_of = [&](const std::string& what) {
     std::istringstream lines(done(at_follower({"member", "list"})).output);
     for (std::string line; std::getline(lines, line);)
-      if (line.find(what) != std::string::npos) return line;
+      if (line.contains(what)) return line;
     return std::string();
   };
 
   const auto added = at_follower({"member", "add", "n4", "--peer-urls", url(3)});
   REQUIRE_MESSAGE(added.code == 0, added.errors);
-  CHECK(added.output.find(" added to cluster ") != std::string::npos);
-  CHECK(added.output.find("ETCD_NAME=\"n4\"") != std::string::npos);
-  CHECK(line_of(url(3)).find(", unstarted, , " + url(3) + ", , ") != std::string::npos);
+  CHECK(added.output.contains(" added to cluster "));
+  CHECK(added.output.contains("ETCD_NAME=\"n4\""));
+  CHECK(line_of(url(3)).contains(", unstarted, , " + url(3) + ", , "));
   const auto twice = at_follower({"member", "add", "other", "--peer-urls", url(3)});
-  CHECK(twice.errors.find("etcdserver: Peer URLs already exists") != std::string::npos);
+  CHECK(twice.errors.contains("etcdserver: Peer URLs already exists"));
   const auto bad = at_follower({"member", "add", "other", "--peer-urls", "http://nowhere"});
   CHECK(bad.code != 0);
 
@@ -157,14 +157,14 @@ TEST_CASE("etcdctl adds, promotes and removes members through any member") {
   const auto started = [&](bool learner) {
     return [&, end = learner ? ", true" : ", false"] {
       const std::string line = line_of(url(3));
-      return line.find(", started, n4, ") != std::string::npos && line.ends_with(end);
+      return line.contains(", started, n4, ") && line.ends_with(end);
     };
   };
   REQUIRE_MESSAGE(eventually(started(false), seconds(20)), line_of(url(3)));
   done(at_follower({"put", "a", "1"}));
   CHECK(done(etcdctl(c, c.endpoint(3), {"get", "a"})).output == "a\n1\n");
   const std::string own = done(c.at(0, {"member", "list"})).output;
-  CHECK_MESSAGE(own.find("\nn4 ") != std::string::npos, own);
+  CHECK_MESSAGE(own.contains("\nn4 "), own);
   // The member has its own name, also after a restart.
   REQUIRE(c.stop(3) == 0);
   c.start(3);
@@ -172,14 +172,14 @@ TEST_CASE("etcdctl adds, promotes and removes members through any member") {
 
   const std::string id = line_of(url(3)).substr(0, line_of(url(3)).find(','));
   const auto voter = at_follower({"member", "promote", id});
-  CHECK(voter.errors.find("etcdserver: can only promote a learner member") != std::string::npos);
+  CHECK(voter.errors.contains("etcdserver: can only promote a learner member"));
   done(at_follower({"member", "remove", id}));
   CHECK(line_of(url(3)).empty());
-  CHECK(at_follower({"member", "remove", id}).errors.find("etcdserver: member not found") != std::string::npos);
+  CHECK(at_follower({"member", "remove", id}).errors.contains("etcdserver: member not found"));
 
   done(at_follower({"member", "add", "n5", "--peer-urls", url(4), "--learner"}));
   c.start(4);
-  const auto learns = [&] { return line_of(url(4)).find(", started, n5, ") != std::string::npos; };
+  const auto learns = [&] { return line_of(url(4)).contains(", started, n5, "); };
   REQUIRE(eventually(learns, seconds(20)));
   CHECK(line_of(url(4)).ends_with(", true"));
   const std::string learner = line_of(url(4)).substr(0, line_of(url(4)).find(','));

@@ -57,7 +57,7 @@ TEST_CASE("data directories of earlier builds are opened") {
     const bool first_version = is_of_first_version(c.data(0));
     const command_result looked = c.run({"recover", "--data-dir", c.data(0)});
     REQUIRE(looked.code == (first_version ? 76 : 0));
-    REQUIRE((looked.errors.find("'quorumd serve' upgrades") != std::string::npos) == first_version);
+    REQUIRE((looked.errors.contains("'quorumd serve' upgrades")) == first_version);
     for (int round = 0; round < 2; ++round) {
       c.start(0);
       c.wait_healthy(0);
@@ -66,18 +66,18 @@ TEST_CASE("data directories of earlier builds are opened") {
         REQUIRE(c.at(0, {"get", "later1", "--user", "ann:secret"}).code == 2);
         REQUIRE(c.at(0, {"auth", "disable", "--user", "root:secret"}).code == 0);
       }
-      if (fixture.string().find("-timetable") != std::string::npos)
-        REQUIRE(c.at(0, {"settings"}).output.find("n1=Mon-Fri 07:00-19:00 Europe/Berlin=80") != std::string::npos);
-      if (fixture.string().find("-urls") != std::string::npos) {
+      if (fixture.string().contains("-timetable"))
+        REQUIRE(c.at(0, {"settings"}).output.contains("n1=Mon-Fri 07:00-19:00 Europe/Berlin=80"));
+      if (fixture.string().contains("-urls")) {
         const auto listed = c.run_other({"/usr/bin/env", "etcdctl", "--endpoints", c.endpoint(0), "member", "list"});
-        REQUIRE(listed.output.find("http://127.0.0.1:24380,unix://n1:1") != std::string::npos);
+        REQUIRE(listed.output.contains("http://127.0.0.1:24380,unix://n1:1"));
       }
-      if (fixture.string().find("-copies") != std::string::npos)
+      if (fixture.string().contains("-copies"))
         for (const char* key : {"copy/a", "copy2/a"})
-          REQUIRE(c.at(0, {"put", key, "2"}).errors.find("read-only copy") != std::string::npos);
+          REQUIRE(c.at(0, {"put", key, "2"}).errors.contains("read-only copy"));
       const command_result now = c.at(0, {"export", "--prefix", "k"});
       REQUIRE(now.code == 0);
-      REQUIRE(exported.find(now.output) != std::string::npos);
+      REQUIRE(exported.contains(now.output));
       REQUIRE(now.output.size() > 1'000'000);
       REQUIRE(c.at(0, {"export", "--prefix", "later"}).output.size() + now.output.size() == exported.size());
       REQUIRE(c.at(0, {"put", "new", "value"}).code == 0);

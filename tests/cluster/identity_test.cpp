@@ -36,7 +36,7 @@ std::string text_of(const std::string& path) {
 }
 
 bool says(const std::string& path, const std::string& what) {
-  return eventually([&] { return text_of(path).find(what) != std::string::npos; }, seconds(15));
+  return eventually([&] { return text_of(path).contains(what); }, seconds(15));
 }
 
 void replace(std::string& text, const std::string& from, const std::string& to) {
@@ -93,7 +93,7 @@ TEST_CASE("an unknown peer is refused by name") {
   replace(config, ":20021", ":20031");
   stranger s(c, "stranger", config);
   REQUIRE(c.logged_within(0, "n4", seconds(15)));
-  REQUIRE(c.log(0).find("is not a member of cluster identity_unknown") != std::string::npos);
+  REQUIRE(c.log(0).contains("is not a member of cluster identity_unknown"));
   REQUIRE(says(s.log, "n1 at"));
   REQUIRE(c.at(0, {"put", "key", "value"}).code == 0);
   REQUIRE(c.status(c.wait_leader())->term.value() == term);

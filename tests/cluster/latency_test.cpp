@@ -59,14 +59,14 @@ TEST_CASE("latency shows where the time of puts went, on every node") {
 
   const command_result table = c.anywhere({"latency"});
   CHECK(table.code == 0);
-  for (std::size_t i = 0; i < 3; ++i) CHECK(table.output.find(c.node_name(i) + ", ") != std::string::npos);
-  CHECK(table.output.find("acknowledged by " + c.node_name(follower)) != std::string::npos);
-  CHECK(table.output.find('#') != std::string::npos);
+  for (std::size_t i = 0; i < 3; ++i) CHECK(table.output.contains(c.node_name(i) + ", "));
+  CHECK(table.output.contains("acknowledged by " + c.node_name(follower)));
+  CHECK(table.output.contains('#'));
 
   c.kill(follower);
   const command_result without = c.at(leader, {"latency", "--interval", "100ms"});
   CHECK(without.code == 0);
-  CHECK(without.output.find(c.node_name(follower) + ": unreachable") != std::string::npos);
+  CHECK(without.output.contains(c.node_name(follower) + ": unreachable"));
   CHECK(c.at(leader, {"latency", "--node", "nobody"}).code == 2);
 
   // If only a dead node is asked, there is nothing to show, which is an error.
@@ -75,8 +75,8 @@ TEST_CASE("latency shows where the time of puts went, on every node") {
     words.insert(words.end(), more.begin(), more.end());
     const command_result nothing = c.at(leader, words);
     CHECK(nothing.code == 2);
-    CHECK(nothing.output.find(c.node_name(follower)) != std::string::npos);
-    CHECK(nothing.errors.find("no node sent metrics: " + c.node_name(follower)) != std::string::npos);
+    CHECK(nothing.output.contains(c.node_name(follower)));
+    CHECK(nothing.errors.contains("no node sent metrics: " + c.node_name(follower)));
   }
 }
 
@@ -89,7 +89,7 @@ TEST_CASE("top prints a frame where there is no terminal") {
   CHECK(r.code == 0);
   CHECK(r.errors.empty());
   CHECK(r.output.find("3 of 3 members reached\n") == 0);
-  CHECK(r.output.find("PUTS/S") != std::string::npos);
-  CHECK(r.output.find('\033') == std::string::npos);
-  for (std::size_t i = 0; i < 3; ++i) CHECK(r.output.find("\n" + c.node_name(i) + " ") != std::string::npos);
+  CHECK(r.output.contains("PUTS/S"));
+  CHECK(!r.output.contains('\033'));
+  for (std::size_t i = 0; i < 3; ++i) CHECK(r.output.contains("\n" + c.node_name(i) + " "));
 }

@@ -28,7 +28,7 @@ TEST_CASE("the member with the highest priority leads, also after it was away") 
   const std::size_t preferred = (first + 1) % 3;
   const command_result updated = c.at(first, {"member", "update", c.node_name(preferred), "--priority", "80"});
   done(updated);
-  REQUIRE(updated.output.find(" 80 ") != std::string::npos);
+  REQUIRE(updated.output.contains(" 80 "));
   REQUIRE(eventually([&] { return c.wait_leader() == preferred; }, seconds(20)));
   REQUIRE(c.logged(first, "its priority is higher"));
 
@@ -39,7 +39,7 @@ TEST_CASE("the member with the highest priority leads, also after it was away") 
 
   const command_result wrong = c.at(first, {"member", "update", c.node_name(first), "--priority", "101"});
   REQUIRE(wrong.code == 64);
-  REQUIRE(wrong.errors.find("expected a number from 0 to 100") != std::string::npos);
+  REQUIRE(wrong.errors.contains("expected a number from 0 to 100"));
 }
 
 TEST_CASE("with a lease, a leader answers reads alone; after a freeze it has none") {

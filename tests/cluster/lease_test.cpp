@@ -41,7 +41,7 @@ TEST_CASE("a lease that is kept alive survives leaders, and ends after its clien
     CHECK(line_of(c.anywhere({"get", "worker"})) == "busy");
   }
   CHECK(keeper.running());
-  CHECK(done(c.anywhere({"lease", "list"})).output.find(id) != std::string::npos);
+  CHECK(done(c.anywhere({"lease", "list"})).output.contains(id));
   CHECK(done(c.anywhere({"lease", "ttl", id, "--keys"})).output.ends_with("of 4 s are left\nworker\n"));
 
   keeper.signal(SIGINT);
@@ -62,7 +62,7 @@ TEST_CASE("a lease that is kept alive survives leaders, and ends after its clien
   CHECK(line_of(c.anywhere({"lease", "list"})).empty());
   done(c.anywhere({"status", "--verify"}));
 
-  CHECK(c.anywhere({"lease", "revoke", "ab"}).errors.find("the lease does not exist") != std::string::npos);
+  CHECK(c.anywhere({"lease", "revoke", "ab"}).errors.contains("the lease does not exist"));
   CHECK(c.anywhere({"put", "k", "v", "--lease", "ab"}).code == 2);
   CHECK(c.anywhere({"lease", "ttl", "xyz"}).code == 64);
   CHECK(c.anywhere({"lease", "grant", "soon"}).code == 64);

@@ -244,8 +244,8 @@ TEST_CASE("a value above the limit is refused") {
   c.wait_healthy(0);
   const command_result r = c.at(0, {"put", "key", "-"}, std::string(std::size_t{256} * 1024, 'x'));
   REQUIRE(r.code == 2);
-  REQUIRE(r.errors.find(c.endpoint(0)) != std::string::npos);
-  REQUIRE(r.errors.find("limits.request_bytes_max, which is 262144 bytes") != std::string::npos);
+  REQUIRE(r.errors.contains(c.endpoint(0)));
+  REQUIRE(r.errors.contains("limits.request_bytes_max, which is 262144 bytes"));
   REQUIRE(c.at(0, {"put", "key", "-"}, std::string(std::size_t{255} * 1024, 'x')).code == 0);
 }
 
@@ -307,7 +307,7 @@ TEST_CASE("the configuration limits watches of etcd's API and sets their progres
   const std::string large(600'000, 'A'); // 450,000 bytes in base64
   create(large + "YQ==", "");
   create(large + "Yg==", "");
-  REQUIRE(said.find("cancel_reason") == std::string::npos);
+  REQUIRE(!said.contains("cancel_reason"));
   create(large + "Yw==", "");
   REQUIRE(client.says("as much memory as this member gives them (limits.watches_bytes_max)", said));
 }

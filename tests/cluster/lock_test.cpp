@@ -73,7 +73,7 @@ TEST_CASE("a lock is held by one at a time, though leaders are killed") {
   id.pop_back();
   done(c.anywhere({"lease", "revoke", id}));
   CHECK(victim.wait(seconds(20)) == 2);
-  CHECK(read_file(robbed.errors).find("the lease has ended") != std::string::npos);
+  CHECK(read_file(robbed.errors).contains("the lease has ended"));
 }
 
 TEST_CASE("one candidate is elected at a time, and listeners see each") {

@@ -50,7 +50,7 @@ TEST_CASE("a damaged entry of the log is repaired by another member") {
   decay(c, 0);
   const command_result looked = c.run({"inspect", "wal", c.data(0)});
   REQUIRE(looked.code == 71);
-  REQUIRE(looked.output.find("the payload of an entry is damaged") != std::string::npos);
+  REQUIRE(looked.output.contains("the payload of an entry is damaged"));
 
   c.start(0);
   REQUIRE(c.logged_within(0, "Getting the damaged entries from the other members", seconds(10)));

@@ -55,8 +55,7 @@ std::string hierarchy(const std::string& type, const std::string& option) {
   std::string found_type;
   std::string options;
   for (std::string rest; mounts >> device >> place >> found_type >> options && std::getline(mounts, rest);)
-    if (found_type == type && (option.empty() || ("," + options + ",").find("," + option + ",") != std::string::npos))
-      return place;
+    if (found_type == type && (option.empty() || ("," + options + ",").contains("," + option + ","))) return place;
   return {};
 }
 
@@ -118,7 +117,7 @@ bool loop_disks::mounted() const {
 }
 
 dev_t loop_disks::device(std::size_t i) const {
-  struct stat s {};
+  struct stat s{};
   REQUIRE(::stat(path(i).c_str(), &s) == 0);
   return s.st_dev;
 }

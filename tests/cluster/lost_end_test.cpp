@@ -64,7 +64,7 @@ struct two_copies {
   bool status_says(std::size_t i, const std::string& text) {
     const auto says = [&] {
       const command_result r = c.run({"--socket", c.socket(i), "status"});
-      return (r.output + r.errors).find(text) != std::string::npos;
+      return (r.output + r.errors).contains(text);
     };
     return eventually(says, seconds(20));
   }
@@ -123,7 +123,7 @@ TEST_CASE("status names the way out if the undamaged voters are no majority") {
   c.kill(1);
   damage_last_write(c, 1, end_fault::short_file);
   c.start(1);
-  const auto advises = [&] { return c.at(0, {"status"}).errors.find("recover from the one") != std::string::npos; };
+  const auto advises = [&] { return c.at(0, {"status"}).errors.contains("recover from the one"); };
   CHECK(eventually(advises, seconds(20)));
 }
 
@@ -140,7 +140,7 @@ TEST_CASE("the only member does not start with a damaged end, until an operator 
   CHECK(c.logged(0, "quorumd recover"));
 
   const command_result r = done(c.run({"recover", "--config", c.config(0), "--force-new-cluster"}));
-  CHECK(r.errors.find("has lost its end") != std::string::npos);
+  CHECK(r.errors.contains("has lost its end"));
   c.start(0);
   c.wait_healthy(0);
   CHECK(c.at(0, {"get", "owner", "--print-value-only"}).output == "old\n");
@@ -188,7 +188,7 @@ TEST_CASE("a member with committed writes that the leader lacks keeps them and r
   for (int start = 0; start < 2; ++start) {
     c.start(0);
     REQUIRE(t.status_says(leader, "Only n1 may have writes that the cluster has lost"));
-    CHECK(c.run({"--socket", c.socket(leader), "alarm", "list"}).output.find("quorumd recover") != std::string::npos);
+    CHECK(c.run({"--socket", c.socket(leader), "alarm", "list"}).output.contains("quorumd recover"));
     CHECK(t.read_at(0, "1s").empty());
     done(c.at(leader, {"put", "later", "value"}));
     REQUIRE(c.stop(0) == 0);

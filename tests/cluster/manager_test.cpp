@@ -40,7 +40,7 @@ class notify_socket {
   /// Returns all messages up to one with this text, or nothing if it never comes.
   std::string said_until(const std::string& text) {
     std::string all;
-    while (all.find(text) == std::string::npos) {
+    while (!all.contains(text)) {
       char line[512];
       const ssize_t n = ::recv(fd_, line, sizeof line, 0);
       if (n < 0) return {};
@@ -71,10 +71,10 @@ TEST_CASE("the service manager is notified of starts and stops") {
   l.environment = {"NOTIFY_SOCKET=" + manager.path()};
   process daemon(l);
   const std::string start = manager.said_until("READY=1");
-  CHECK(start.find("EXTEND_TIMEOUT_USEC=30000000") != std::string::npos);
+  CHECK(start.contains("EXTEND_TIMEOUT_USEC=30000000"));
   daemon.signal(SIGTERM);
   const std::string stop = manager.said_until("STOPPING=1");
-  CHECK(stop.find("EXTEND_TIMEOUT_USEC=115000000") != std::string::npos);
+  CHECK(stop.contains("EXTEND_TIMEOUT_USEC=115000000"));
   CHECK(daemon.wait(seconds(20)) == 0);
 }
 

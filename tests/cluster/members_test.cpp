@@ -41,7 +41,7 @@ void check_hold(cluster& c, const std::vector<std::size_t>& nodes, const std::ve
       const command_result r = c.at(i, {"export", "--stale"});
       std::size_t found = 0;
       for (const word& w : words)
-        if (r.output.find(w.key + "\t" + w.value + "\n") != std::string::npos) ++found;
+        if (r.output.contains(w.key + "\t" + w.value + "\n")) ++found;
       return r.code == 0 && found == words.size();
     };
     INFO("node ", i + 1);
@@ -65,7 +65,7 @@ TEST_CASE("a member joins, is promoted, leads, and is removed") {
   REQUIRE(c.logged_within(3, "run 'quorumd member add " + at_peer(c, 3) + "'", seconds(15)));
   const command_result added = c.at(0, {"member", "add", at_peer(c, 3)});
   done(added);
-  REQUIRE(added.output.find("n4 is a voter") != std::string::npos);
+  REQUIRE(added.output.contains("n4 is a voter"));
   c.wait_healthy(3);
   c.wait_healthy(1); // it has applied the promotion
   REQUIRE(has_role(c, 3, 1, "voter"));
@@ -131,8 +131,8 @@ TEST_CASE("every member is replaced by another under load, and nothing is lost")
   load.finish(words.size());
   check_hold(c, {3, 4, 5}, words);
   const std::string verified = c.run({"status", "--verify", "--endpoint", c.endpoint(4)}).output;
-  REQUIRE_MESSAGE(verified.find("n4") != std::string::npos, verified);
-  REQUIRE_MESSAGE(verified.find("n1 ") == std::string::npos, verified);
+  REQUIRE_MESSAGE(verified.contains("n4"), verified);
+  REQUIRE_MESSAGE(!verified.contains("n1 "), verified);
 }
 
 // A client of the leader continues at another member, and every request gets an answer.
@@ -150,7 +150,7 @@ TEST_CASE("removing the leader fails no request") {
   CHECK(late.code != 0);
   REQUIRE(load.wait(seconds(30)).has_value());
   const std::string report = read_file(c.folder() + "/bench.out");
-  CHECK_MESSAGE(report.find("\n  0 errors\n") != std::string::npos, report);
+  CHECK_MESSAGE(report.contains("\n  0 errors\n"), report);
   REQUIRE(c.node(leader).wait(seconds(20)) == 70);
 }
 
@@ -174,7 +174,7 @@ TEST_CASE("a member whose disk is lost is replaced") {
 
   const command_result alive = c.at(leader, {"member", "replace", name, "--no-wait"});
   REQUIRE(alive.code != 0);
-  REQUIRE(alive.errors.find("is connected and well") != std::string::npos);
+  REQUIRE(alive.errors.contains("is connected and well"));
   c.kill(lost);
   std::filesystem::remove_all(c.data(lost));
   c.start(lost);
@@ -231,8 +231,7 @@ TEST_CASE("a change that would leave no majority is refused with a reason") {
   c.kill(down);
   const auto refused = [&] {
     const command_result r = c.at(leader, {"member", "remove", c.node_name(up)});
-    return r.code != 0 && r.errors.find("no majority") != std::string::npos &&
-           r.errors.find("--force") != std::string::npos;
+    return r.code != 0 && r.errors.contains("no majority") && r.errors.contains("--force");
   };
   const bool in_time = eventually(refused, seconds(10)); // as soon as the leader misses it
   REQUIRE_MESSAGE(in_time, c.at(leader, {"member", "remove", c.node_name(up)}).errors
@@ -240,10 +239,9 @@ TEST_CASE("a change that would leave no majority is refused with a reason") {
   // The member that is down can be removed, then one of the two that are up.
   done(c.at(leader, {"member", "remove", c.node_name(down)}));
   done(c.at(leader, {"put", "with", "two"}));
-  REQUIRE(c.at(leader, {"member", "remove", c.node_name(down)}).errors.find("is no member") != std::string::npos);
-  REQUIRE(
-      c.at(leader, {"member", "demote", c.node_name(leader), c.node_name(up)}).errors.find("no voter would be left") !=
-      std::string::npos);
+  REQUIRE(c.at(leader, {"member", "remove", c.node_name(down)}).errors.contains("is no member"));
+  REQUIRE(c.at(leader, {"member", "demote", c.node_name(leader), c.node_name(up)})
+              .errors.contains("no voter would be left"));
   done(c.at(leader, {"member", "demote", c.node_name(up)}));
   REQUIRE(has_role(c, up, leader, "learner"));
   c.kill(up); // a learner does not count
@@ -266,7 +264,7 @@ TEST_CASE("a member's address changes, and the configuration file no longer matt
   done(c.at(leader, {"member", "update", c.node_name(moved) + "=" + address}));
   c.start(moved, {"listen.peer=" + address, "cluster.members." + c.node_name(moved) + "=" + address});
   c.wait_healthy(moved);
-  REQUIRE(line_of(c, moved, leader).find(address) != std::string::npos);
+  REQUIRE(line_of(c, moved, leader).contains(address));
   c.check_all_hold({});
   // The files of the others are out of date now.
   const std::size_t other = (leader + 2) % 3;
@@ -293,7 +291,7 @@ TEST_CASE("the leadership goes to the member that the administrator names") {
   }
   const command_result nobody = c.anywhere({"leader", "transfer", "n9"});
   REQUIRE(nobody.code != 0);
-  REQUIRE(nobody.errors.find("n9 is no member") != std::string::npos);
+  REQUIRE(nobody.errors.contains("n9 is no member"));
 }
 
 } // namespace quorumd::testing

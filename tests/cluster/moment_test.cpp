@@ -101,7 +101,7 @@ TEST_CASE("a power cut during a change of members leaves the old or the new memb
     c.wait_healthy(victim);
     if (c.wait_leader() != victim) done(c.at(victim, {"leader", "transfer", c.node_name(victim)}));
     c.arm(victim);
-    const bool there = c.at((victim + 1) % 3, {"member", "list"}).output.find("n4") != std::string::npos;
+    const bool there = c.at((victim + 1) % 3, {"member", "list"}).output.contains("n4");
     if (there)
       (void)c.at((victim + 1) % 3, {"member", "remove", "n4", "--timeout", "3s"});
     else
@@ -112,11 +112,8 @@ TEST_CASE("a power cut during a change of members leaves the old or the new memb
     run.feed(words, fed, fed + 1000);
     fed += 1000;
     // No change stays incomplete: a new leader completes it, so that another one can begin.
-    REQUIRE(eventually(
-        [&] {
-          return c.at(victim, {"member", "list"}).output.find("under way") == std::string::npos;
-        },
-        seconds(20)));
+    REQUIRE(eventually([&] { return c.at(victim, {"member", "list"}).output.find("under way") == std::string::npos; },
+                       seconds(20)));
     if (!c.running(3)) c.start(3); // it was removed, and stopped
   }
   run.finish(words.size());

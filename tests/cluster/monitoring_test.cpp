@@ -50,7 +50,7 @@ TEST_CASE("listen.metrics serves health and metrics, and nothing else") {
   const place watched{c.client_place(0).ip, 21'381};
   c.start(0, {"listen.metrics=" + watched.ip + ":21381", "limits.clients_max=1"});
   c.wait_all_healthy();
-  CHECK(said_of(watched, "/metrics").find("\nquorumd_raft_has_leader 1\n") != std::string::npos);
+  CHECK(said_of(watched, "/metrics").contains("\nquorumd_raft_has_leader 1\n"));
   CHECK(said_of(watched, "/health").ends_with("{\"health\":\"true\",\"reason\":\"\"}"));
   CHECK(said_of(watched, "/livez").starts_with("HTTP/1.1 200 "));
   CHECK(said_of(watched, "/debug/pprof/cmdline").starts_with("HTTP/1.1 200 "));
@@ -71,8 +71,7 @@ TEST_CASE("listen.metrics serves health and metrics, and nothing else") {
   raw_connection other(watched);
   REQUIRE(other.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
   CHECK(other.closed_within(seconds(10)));
-  CHECK(eventually([&] { return c.log(0).find("only HTTP/1.1 is spoken at listen.metrics") != std::string::npos; },
-                   seconds(5)));
+  CHECK(eventually([&] { return c.log(0).contains("only HTTP/1.1 is spoken at listen.metrics"); }, seconds(5)));
 }
 
 TEST_CASE("the dashboard and the alerts only use metrics that exist") {
@@ -134,8 +133,7 @@ TEST_CASE("a leader reports its followers' round trips under etcd's names") {
     std::ostringstream id;
     id << std::hex << c.status(i)->id.value();
     if (i != leader) others.insert(id.str());
-    CHECK(metrics_page(c, i, "?compat=etcd").find("\netcd_server_id{server_id=\"" + id.str() + "\"} 1\n") !=
-          std::string::npos);
+    CHECK(metrics_page(c, i, "?compat=etcd").contains("\netcd_server_id{server_id=\"" + id.str() + "\"} 1\n"));
   }
   CHECK(seen(leader) == others);
 
@@ -150,8 +148,7 @@ TEST_CASE("a leader reports its followers' round trips under etcd's names") {
   c.kill(leader);
   c.wait_leader();
   CHECK(eventually([&] { return changes(stays) > before; }, seconds(10)));
-  CHECK(metrics_page(c, stays).find("\nquorumd_peer_connected{of=\"" + c.node_name(leader) + "\"} 0\n") !=
-        std::string::npos);
+  CHECK(metrics_page(c, stays).contains("\nquorumd_peer_connected{of=\"" + c.node_name(leader) + "\"} 0\n"));
 }
 
 // A put that is refused for lack of space got its answer. A follower that forwards the answer does not count a failure
@@ -165,8 +162,8 @@ TEST_CASE("writes that are refused for lack of space do not count as failures") 
   for (std::size_t i = 0; i < c.size(); ++i) {
     REQUIRE(c.at(i, {"put", "a", "1"}).code == 2);
     const std::string page = metrics_page(c, i);
-    CHECK(page.find("\nquorumd_client_writes_failed_total 0\n") != std::string::npos);
-    CHECK(page.find("\nquorumd_store_full 1\n") != std::string::npos);
+    CHECK(page.contains("\nquorumd_client_writes_failed_total 0\n"));
+    CHECK(page.contains("\nquorumd_store_full 1\n"));
   }
 }
 

@@ -30,7 +30,7 @@ bool names_functions_of_the_store(cluster& c, const std::string& profile) {
   const std::string command =
       "google-pprof --text " + quorumd_program() + " " + profile + " >" + report + " 2>/dev/null";
   if (std::system(command.c_str()) != 0) return false;
-  return read_file(report).find("quorumd::") != std::string::npos;
+  return read_file(report).contains("quorumd::");
 }
 
 } // namespace
@@ -41,7 +41,7 @@ TEST_CASE("profiles of a busy node name its functions") {
   c.start(0);
   c.wait_healthy(0);
   if (c.run({"profile", "cpu", "--seconds", "1", "--socket", c.socket(0), "-o", c.folder() + "/any"})
-          .errors.find("it has a sanitizer") != std::string::npos) {
+          .errors.contains("it has a sanitizer")) {
     MESSAGE("skipped: a sanitizer's build has no profiler");
     return;
   }
@@ -53,7 +53,7 @@ TEST_CASE("profiles of a busy node name its functions") {
     const command_result r = c.run({"profile", kind, "--seconds", "2", "--socket", c.socket(0), "-o", file});
     CHECK(r.code == 0);
     CHECK(r.output.empty());
-    CHECK(r.errors.find("google-pprof") != std::string::npos);
+    CHECK(r.errors.contains("google-pprof"));
     CHECK(std::filesystem::file_size(file) > 1000);
     if (kind == "heap") CHECK(read_file(file).find("heap profile:") == 0);
     if (std::system("command -v google-pprof >/dev/null") == 0) {
@@ -64,12 +64,12 @@ TEST_CASE("profiles of a busy node name its functions") {
   }
   const command_result waits = c.run({"profile", "mailbox", "--seconds", "1", "--socket", c.socket(0)});
   CHECK(waits.code == 0);
-  CHECK(waits.output.find("mailbox.wait writes") != std::string::npos);
-  CHECK(waits.output.find("loop.lag loop-0") != std::string::npos);
+  CHECK(waits.output.contains("mailbox.wait writes"));
+  CHECK(waits.output.contains("loop.lag loop-0"));
   const command_result json =
       c.run({"profile", "mailbox", "--seconds", "1", "--socket", c.socket(0), "--output", "json"});
-  CHECK(json.output.find("\"name\":\"mailbox.lock\"") != std::string::npos);
-  CHECK(json.output.find("put.whole") == std::string::npos);
+  CHECK(json.output.contains("\"name\":\"mailbox.lock\""));
+  CHECK(!json.output.contains("put.whole"));
 }
 
 // Only one profile at a time, with a limited length, and not on the client port. If its client leaves, the profile
@@ -92,7 +92,7 @@ TEST_CASE("profiles are for one operator at a time") {
 
   const std::vector<std::string> one{"profile",  "cpu",       "--seconds", "1",
                                      "--socket", c.socket(0), "-o",        c.folder() + "/one.prof"};
-  if (c.run(one).errors.find("it has a sanitizer") != std::string::npos) {
+  if (c.run(one).errors.contains("it has a sanitizer")) {
     MESSAGE("skipped: a sanitizer's build has no profiler");
     return;
   }
@@ -109,7 +109,7 @@ TEST_CASE("profiles are for one operator at a time") {
     second = c.run(one);
   }
   CHECK(second.code == 2);
-  CHECK(second.errors.find("another profile is in progress") != std::string::npos);
+  CHECK(second.errors.contains("another profile is in progress"));
   longer->signal(SIGKILL);
   while (second.code != 0 && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(milliseconds(100));

@@ -55,7 +55,7 @@ TEST_CASE("a transaction that only reads leaves no entry in the log") {
   for (std::size_t i = 0; i < c.size(); ++i) {
     const command_result read = c.at(i, {"txn"}, reads);
     REQUIRE_MESSAGE(read.code == 0, read.errors);
-    CHECK(read.output.find("SUCCESS") != std::string::npos);
+    CHECK(read.output.contains("SUCCESS"));
   }
   CHECK(commit() == before);
   REQUIRE(c.at(0, {"txn"}, "\n\nput key 3\n\n\n").code == 0);
@@ -80,7 +80,7 @@ TEST_CASE("deletes and reads at a revision") {
   REQUIRE(c.at(f, {"compact", std::to_string(before + 1)}).code == 0);
   const command_result compacted = c.at(f, {"get", "a/1", "--revision", std::to_string(before)});
   REQUIRE(compacted.code == 2);
-  REQUIRE(compacted.errors.find("compact") != std::string::npos);
+  REQUIRE(compacted.errors.contains("compact"));
   c.check_all_hold({{"b/1", "v"}});
 }
 
@@ -141,7 +141,7 @@ TEST_CASE("status shows every member, also an unreachable one") {
     REQUIRE(row["error"].as<std::string>() != "");
   }
   REQUIRE(unreachable == 1);
-  REQUIRE(c.at(other, {"status"}).output.find("unreachable") != std::string::npos);
+  REQUIRE(c.at(other, {"status"}).output.contains("unreachable"));
 }
 
 // `health` succeeds if the node can serve a linearizable read. Otherwise it prints the reason. It names an endpoint
@@ -156,8 +156,8 @@ TEST_CASE("health and its exit codes") {
   c.kill(2);
   const command_result alone = c.at(0, {"health", "--timeout", "1s"});
   REQUIRE(alone.code == 2);
-  REQUIRE(alone.errors.find(c.endpoint(0)) != std::string::npos);
+  REQUIRE(alone.errors.contains(c.endpoint(0)));
   const command_result dead = c.at(1, {"health", "--timeout", "1s"});
   REQUIRE(dead.code == 2);
-  REQUIRE(dead.errors.find(c.endpoint(1)) != std::string::npos);
+  REQUIRE(dead.errors.contains(c.endpoint(1)));
 }

@@ -30,7 +30,7 @@ TEST_CASE("settings belong to the cluster") {
   c.start_all();
   c.wait_all_healthy();
   const auto shown = [&](std::size_t i, const std::string& line) {
-    return c.run({"settings", "--endpoint", c.endpoint(i)}).output.find(line + "\n") != std::string::npos;
+    return c.run({"settings", "--endpoint", c.endpoint(i)}).output.contains(line + "\n");
   };
   for (std::size_t i = 0; i < 3; ++i)
     REQUIRE(eventually([&] { return shown(i, "history.keep_revisions=5000"); }, seconds(10)));
@@ -54,13 +54,13 @@ TEST_CASE("settings belong to the cluster") {
 
   const command_result bad = c.anywhere({"settings", "storage.quota_bytes=100MiB"});
   REQUIRE(bad.code == 2);
-  REQUIRE_MESSAGE(bad.errors.find("at most half of storage.quota_bytes") != std::string::npos, bad.errors);
+  REQUIRE_MESSAGE(bad.errors.contains("at most half of storage.quota_bytes"), bad.errors);
   const command_result unknown = c.anywhere({"settings", "history.keep_revision=8"});
   REQUIRE(unknown.code == 64);
-  REQUIRE_MESSAGE(unknown.errors.find("did you mean 'history.keep_revisions'") != std::string::npos, unknown.errors);
+  REQUIRE_MESSAGE(unknown.errors.contains("did you mean 'history.keep_revisions'"), unknown.errors);
   const command_result size = c.anywhere({"settings", "storage.quota_bytes=lots"});
   REQUIRE(size.code == 64);
-  REQUIRE_MESSAGE(size.errors.find("is a size like 256MiB, not 'lots'") != std::string::npos, size.errors);
+  REQUIRE_MESSAGE(size.errors.contains("is a size like 256MiB, not 'lots'"), size.errors);
 }
 
 // Above storage.quota_bytes, every member refuses puts before they enter the log. Reads and deletes work. The history
@@ -72,12 +72,12 @@ TEST_CASE("a store that has reached its quota refuses puts until there is room")
   const auto words = large_words(100, 100'000);
   const command_result imported = c.anywhere({"import", "-"}, to_lines(words));
   REQUIRE(imported.code == 2);
-  REQUIRE_MESSAGE(imported.errors.find("storage.quota_bytes") != std::string::npos, imported.errors);
+  REQUIRE_MESSAGE(imported.errors.contains("storage.quota_bytes"), imported.errors);
   const std::size_t leader = c.wait_leader();
   for (std::size_t i = 0; i < 3; ++i) {
     const command_result put = c.run({"put", "more", "-", "--endpoint", c.endpoint(i)}, words[0].value);
     REQUIRE(put.code == 2);
-    REQUIRE_MESSAGE(put.errors.find("of the 8388608 that storage.quota_bytes allows") != std::string::npos, put.errors);
+    REQUIRE_MESSAGE(put.errors.contains("of the 8388608 that storage.quota_bytes allows"), put.errors);
   }
   const auto page = [&](std::size_t i, const std::string& path) {
     raw_connection raw(c.client_place(i));
@@ -87,8 +87,8 @@ TEST_CASE("a store that has reached its quota refuses puts until there is room")
     return said;
   };
   for (std::size_t i = 0; i < 3; ++i) {
-    CHECK(eventually([&] { return page(i, "/health").find("ALARM NOSPACE") != std::string::npos; }, seconds(3)));
-    CHECK(page(i, "/metrics").find("\nquorumd_store_full 1\n") != std::string::npos);
+    CHECK(eventually([&] { return page(i, "/health").contains("ALARM NOSPACE"); }, seconds(3)));
+    CHECK(page(i, "/metrics").contains("\nquorumd_store_full 1\n"));
   }
   const std::string alarms = c.anywhere({"alarm", "list"}).output;
   CHECK_MESSAGE(std::ranges::count(alarms, '\n') == 4, alarms);
@@ -129,7 +129,7 @@ TEST_CASE("a quota that is nearly used causes warnings first") {
     std::string said;
     REQUIRE(raw.closed_within(seconds(10), &said));
     const std::string name = "\nquorumd_store_nearly_full ";
-    REQUIRE(said.find(name) != std::string::npos);
+    REQUIRE(said.contains(name));
     return said.at(said.find(name) + name.size());
   };
   const auto set_quota = [&](const std::string& size) {
@@ -150,12 +150,10 @@ TEST_CASE("a quota that is nearly used causes warnings first") {
   for (const char* command : {"status", "alarm"}) {
     const auto r = std::string(command) == "alarm" ? c.anywhere({"alarm", "list"}) : c.anywhere({"status"});
     CHECK(r.code == 0);
-    CHECK_MESSAGE(r.errors.find("note: storage.quota_bytes=10MiB is nearly used: n1 uses 8") != std::string::npos,
-                  r.errors);
+    CHECK_MESSAGE(r.errors.contains("note: storage.quota_bytes=10MiB is nearly used: n1 uses 8"), r.errors);
   }
   CHECK(c.anywhere({"alarm", "list"}).output.empty()); // this is not an alarm
-  CHECK(c.anywhere({"status", "--output", "json"}).output.find(R"("quota_bytes":10485760,"nearly_full":true)") !=
-        std::string::npos);
+  CHECK(c.anywhere({"status", "--output", "json"}).output.contains(R"("quota_bytes":10485760,"nearly_full":true)"));
   CHECK(c.anywhere({"put", "a", "1"}).code == 0);
   set_quota("10854KiB"); // 77 %
   set_quota("10MiB");
@@ -193,7 +191,7 @@ TEST_CASE("bytes limit the history") {
   };
   REQUIRE(eventually(bounded, seconds(10)));
   const command_result old = c.anywhere({"get", "key", "--revision", "2"});
-  REQUIRE_MESSAGE(old.errors.find("compacted") != std::string::npos, old.errors);
+  REQUIRE_MESSAGE(old.errors.contains("compacted"), old.errors);
 }
 
 // Versions that were superseded longer than history.keep_for ago are compacted, even without other writes and after a
@@ -202,7 +200,7 @@ TEST_CASE("age limits the history") {
   cluster c("settings_age", {.nodes = 3, .set = {"history.keep_for=2s", "history.keep_revisions=0"}});
   c.start_all();
   c.wait_all_healthy();
-  const auto set = [&] { return c.anywhere({"settings"}).output.find("history.keep_for=2s\n") != std::string::npos; };
+  const auto set = [&] { return c.anywhere({"settings"}).output.contains("history.keep_for=2s\n"); };
   REQUIRE(eventually(set, seconds(10)));
   using clock = std::chrono::steady_clock;
   const auto put = [&](const std::string& value) {
@@ -212,7 +210,7 @@ TEST_CASE("age limits the history") {
   const auto read = [&](std::uint64_t at) { return c.anywhere({"get", "key", "--revision", std::to_string(at)}); };
   const auto compacted = [&](std::uint64_t at) {
     const command_result r = read(at);
-    return r.code != 0 && r.errors.find("compacted") != std::string::npos;
+    return r.code != 0 && r.errors.contains("compacted");
   };
   const auto revision_now = [&] { return c.status(c.wait_leader())->revision.value(); };
 
@@ -256,8 +254,7 @@ TEST_CASE("status --verify compares the members' states") {
     load.feed(words, at, at + 10'000);
     const command_result during = c.anywhere({"status", "--verify"});
     REQUIRE_MESSAGE(during.code == 0, during.errors);
-    REQUIRE_MESSAGE(during.output.find("the states of n1, n2 and n3 are equal at index ") != std::string::npos,
-                    during.output);
+    REQUIRE_MESSAGE(during.output.contains("the states of n1, n2 and n3 are equal at index "), during.output);
   }
   load.finish(words.size());
   const command_result json = c.anywhere({"status", "--verify", "--output", "json"});
@@ -269,7 +266,7 @@ TEST_CASE("status --verify compares the members' states") {
   const std::size_t leader = c.wait_leader();
   const command_result partly = c.run({"status", "--verify", "--endpoint", c.endpoint(leader)});
   REQUIRE(partly.code == 2);
-  REQUIRE_MESSAGE(partly.errors.find("not compared: " + c.node_name(away)) != std::string::npos, partly.errors);
+  REQUIRE_MESSAGE(partly.errors.contains("not compared: " + c.node_name(away)), partly.errors);
 }
 
 } // namespace quorumd::testing

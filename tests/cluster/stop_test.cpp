@@ -116,7 +116,7 @@ TEST_CASE("without a quorum every request ends within its deadline") {
   }
   const command_result r = c.run({"put", "key", "value", "--timeout", "1s", "--endpoint", c.endpoint(leader)});
   REQUIRE(r.code == 2);
-  REQUIRE(r.errors.find(c.endpoint(leader)) != std::string::npos);
+  REQUIRE(r.errors.contains(c.endpoint(leader)));
   c.resume((leader + 1) % c.size());
   c.resume((leader + 2) % c.size());
   c.wait_all_healthy();

@@ -56,8 +56,8 @@ TEST_CASE("timetable: the leader follows the clock, and the hand-overs fail no p
     plain_writers writers(c);
     const command_result updated =
         done(c.anywhere({"member", "update", c.node_name(by_day), "--priority-at", day_rule}));
-    CHECK(updated.output.find("priority at " + day_rule) != std::string::npos);
-    CHECK(done(c.at(by_night, {"settings", night_setting})).output.find(night_setting + "\n") != std::string::npos);
+    CHECK(updated.output.contains("priority at " + day_rule));
+    CHECK(done(c.at(by_night, {"settings", night_setting})).output.contains(night_setting + "\n"));
     REQUIRE(eventually([&] { return c.wait_leader() == by_day; }, seconds(30)));
     set_hour(c, 17);
     REQUIRE(eventually([&] { return c.wait_leader() == by_night; }, seconds(30)));
@@ -69,14 +69,14 @@ TEST_CASE("timetable: the leader follows the clock, and the hand-overs fail no p
   const command_result unknown =
       c.anywhere({"member", "update", "n1", "--priority-at", "07:00-19:00 Europe/Atlantis=80"});
   CHECK(unknown.code != 0);
-  CHECK(unknown.errors.find("the time zone Europe/Atlantis is unknown") != std::string::npos);
+  CHECK(unknown.errors.contains("the time zone Europe/Atlantis is unknown"));
   c.kill_all();
   c.start_all();
   c.wait_all_healthy();
-  CHECK(done(c.anywhere({"settings"})).output.find(night_setting) != std::string::npos);
+  CHECK(done(c.anywhere({"settings"})).output.contains(night_setting));
   const command_result cleared = done(c.anywhere({"settings", "priority_at." + c.node_name(by_night) + "=none"}));
-  CHECK(cleared.output.find(night_setting) == std::string::npos);
-  CHECK(cleared.output.find(day_rule) != std::string::npos);
+  CHECK(!cleared.output.contains(night_setting));
+  CHECK(cleared.output.contains(day_rule));
 }
 
 } // namespace quorumd::testing

@@ -19,7 +19,7 @@ client::timing_report timing_of(cluster& c, std::size_t i) {
 
 bool has_part(const std::string& text, const std::string& part) {
   INFO(text);
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 void freeze(cluster& c, std::size_t i, milliseconds length) {

@@ -67,7 +67,7 @@ class terminal {
   /// Reads until the text has appeared since the last forget().
   bool shows(const std::string& text) {
     const auto until = std::chrono::steady_clock::now() + seconds(20);
-    while (seen_.find(text) == std::string::npos) {
+    while (!seen_.contains(text)) {
       if (std::chrono::steady_clock::now() > until) return false;
       pollfd p{.fd = master_, .events = POLLIN, .revents = 0};
       if (::poll(&p, 1, 100) <= 0) continue;
@@ -129,7 +129,7 @@ TEST_CASE("top gives the terminal back whatever happens") {
     terminal t;
     begin(t);
     CHECK(t.shows("leader"));
-    CHECK(t.seen().find("BATCH") == std::string::npos); // a narrow terminal has no place for it
+    CHECK(!t.seen().contains("BATCH")); // a narrow terminal has no place for it
     t.forget();
     t.resize(200, 30);
     CHECK(t.shows("BATCH"));
@@ -179,5 +179,5 @@ TEST_CASE("top --once fits a narrow terminal") {
   terminal t;
   t.run({quorumd_program(), "top", "--once", "--endpoint", c.endpoint(0)});
   REQUIRE(t.shows("\nn1 "));
-  CHECK(t.seen().find("BATCH") == std::string::npos);
+  CHECK(!t.seen().contains("BATCH"));
 }

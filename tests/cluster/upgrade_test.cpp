@@ -56,7 +56,7 @@ TEST_CASE("history.keep_for waits until every member supports it") {
   REQUIRE(c.anywhere({"settings", "history.keep_revisions=7"}).code == 0);
   restart_with(c, 2, quorumd_program());
   REQUIRE(eventually([&] { return c.anywhere(set).code == 0; }, seconds(20)));
-  REQUIRE(c.anywhere({"settings"}).output.find("history.keep_for=1h\n") != std::string::npos);
+  REQUIRE(c.anywhere({"settings"}).output.contains("history.keep_for=1h\n"));
   REQUIRE(c.stop(2) == 0);
   c.run_program(2, old);
   c.start(2);
@@ -98,7 +98,7 @@ TEST_CASE("snapshots stay plain until every member reads packed ones, and become
   const auto saves_packed = [&](std::size_t i) {
     done(c.at(i, {"put", "key", std::string(1000, 'v') + std::to_string(i)}));
     done(c.at(i, {"snapshot", "save", c.folder() + "/now.snap", "--force"}));
-    return done(c.run({"inspect", "snapshot", c.folder() + "/now.snap"})).output.find(", packed") != std::string::npos;
+    return done(c.run({"inspect", "snapshot", c.folder() + "/now.snap"})).output.contains(", packed");
   };
   CHECK_FALSE(saves_packed(0));
   restart_with(c, 2, quorumd_program());
@@ -113,11 +113,11 @@ TEST_CASE("snapshots stay plain until every member reads packed ones, and become
   c.wait_healthy(2);
   const auto is_plain = [&](std::size_t i) {
     const command_result looked = c.run({"inspect", "snapshot", c.data(i)});
-    return looked.code == 0 && looked.output.find(", packed") == std::string::npos;
+    return looked.code == 0 && !looked.output.contains(", packed");
   };
   REQUIRE(eventually([&] { return is_plain(0) && is_plain(2); }, seconds(20)));
   for (const std::size_t i : {2U, 0U}) restart_with(c, i, old);
-  CHECK(done(c.at(0, {"get", "key"})).output.find("vvv2") != std::string::npos);
+  CHECK(done(c.at(0, {"get", "key"})).output.contains("vvv2"));
 }
 
 TEST_CASE("a cluster is upgraded node by node under load, and back") {
@@ -137,14 +137,14 @@ TEST_CASE("a cluster is upgraded node by node under load, and back") {
     load.feed(words, 4000 + 4000 * i, 8000 + 4000 * i);
     if (i + 1 == c.size()) break;
     if (it == generation::before_changes) {
-      REQUIRE(done(c.at(i, {"status"})).errors.find("an older version") != std::string::npos);
+      REQUIRE(done(c.at(i, {"status"})).errors.contains("an older version"));
       REQUIRE(c.at(i, {"member", "demote", c.node_name(0)}).code == 2);
     }
     // Both versions can read everything, and save a snapshot from this build.
     done(c.at(i, {"snapshot", "save", c.folder() + "/mixed.snap", "--force"}));
   }
   const command_result whole = done(c.at(0, {"status"}));
-  REQUIRE(whole.errors.find("an older version") == std::string::npos);
+  REQUIRE(!whole.errors.contains("an older version"));
 
   // While no new feature is used, a downgrade and another upgrade work.
   restart_with(c, 1, old);

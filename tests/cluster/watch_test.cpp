@@ -16,7 +16,7 @@ namespace {
 std::size_t lines_with(const std::string& file, const std::string& part) {
   std::istringstream all(read_file(file));
   std::size_t n = 0;
-  for (std::string line; std::getline(all, line);) n += line.find(part) != std::string::npos ? 1 : 0;
+  for (std::string line; std::getline(all, line);) n += line.contains(part) ? 1 : 0;
   return n;
 }
 
@@ -88,7 +88,7 @@ TEST_CASE("a watch runs a command for each change, and reports compacted revisio
   done(c.at(0, {"compact", "3"}));
   const command_result gone = c.at(0, {"watch", "k", "--revision", "2"});
   CHECK(gone.code == 2);
-  CHECK(gone.errors.find("continue with --revision 3") != std::string::npos);
+  CHECK(gone.errors.contains("continue with --revision 3"));
 }
 
 } // namespace quorumd::testing

@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 bool holds(cluster& c, std::size_t i, const std::string& bytes) {
   for (const auto& f : fs::recursive_directory_iterator(c.data(i))) {
     if (!f.is_regular_file()) continue;
-    if (read_file(f.path()).find(bytes) != std::string::npos) return true;
+    if (read_file(f.path()).contains(bytes)) return true;
   }
   return false;
 }
@@ -37,7 +37,7 @@ TEST_CASE("two members with data and a witness survive the loss of any one") {
   done(c.at(0, {"import", "-"}, lines_of(words, 0, 200)));
   const std::string third = c.node_name(2) + "=" + c.peer_place(2).ip + ":" + std::to_string(c.peer_place(2).port);
   done(c.at(0, {"member", "add", third, "--witness"})); // it gets a snapshot, because the log begins later
-  REQUIRE(c.at(0, {"member", "list"}).output.find("n3    witness") != std::string::npos);
+  REQUIRE(c.at(0, {"member", "list"}).output.contains("n3    witness"));
   c.wait_healthy(2);
 
   // The witness serves clients through the others. It never leads, and cannot be the last member.
@@ -46,11 +46,11 @@ TEST_CASE("two members with data and a witness survive the loss of any one") {
   REQUIRE(c.at(0, {"leader", "transfer", "n3"}).code != 0);
   const command_result alone = c.at(0, {"member", "remove", "n1", "n2", "--force"});
   REQUIRE(alone.code != 0);
-  REQUIRE(alone.errors.find("only witnesses") != std::string::npos);
-  REQUIRE(c.at(0, {"status"}).output.find("witness") != std::string::npos);
+  REQUIRE(alone.errors.contains("only witnesses"));
+  REQUIRE(c.at(0, {"status"}).output.contains("witness"));
   const command_result verified = c.at(0, {"status", "--verify"});
   REQUIRE_MESSAGE(verified.code == 0, verified.output << verified.errors);
-  REQUIRE((verified.output + verified.errors).find("n1 and n2 are equal") != std::string::npos);
+  REQUIRE((verified.output + verified.errors).contains("n1 and n2 are equal"));
 
   std::size_t leader = c.wait_leader();
   REQUIRE(leader != 2);
@@ -72,7 +72,7 @@ TEST_CASE("two members with data and a witness survive the loss of any one") {
   REQUIRE(c.status(2)->keys == 0);
   for (const std::size_t i : {std::size_t{0}, std::size_t{1}}) {
     const std::string all = c.at(i, {"export"}).output;
-    for (const word& w : words) REQUIRE(all.find(w.key + "\t" + w.value + "\n") != std::string::npos);
+    for (const word& w : words) REQUIRE(all.contains(w.key + "\t" + w.value + "\n"));
   }
 
   c.kill(2);
@@ -80,7 +80,7 @@ TEST_CASE("two members with data and a witness survive the loss of any one") {
   for (const word& w : {words[0], words[299], words[399], words[599]}) REQUIRE_FALSE(holds(c, 2, w.key));
   const command_result survivor = c.run({"recover", "--data-dir", c.data(2), "--force-new-cluster"});
   REQUIRE(survivor.code != 0);
-  REQUIRE(survivor.errors.find("n3 is a witness") != std::string::npos);
+  REQUIRE(survivor.errors.contains("n3 is a witness"));
 }
 
 // No member is ever added. Only the configuration files name the witness, until the log does too.
@@ -88,8 +88,8 @@ TEST_CASE("a new cluster can have a witness") {
   cluster c("witness_first", {.nodes = 3, .witnesses = 1});
   for (std::size_t i = 0; i < 3; ++i) c.start(i, short_logs);
   c.wait_all_healthy();
-  REQUIRE(c.at(0, {"member", "list"}).output.find("n3    witness") != std::string::npos);
-  REQUIRE(c.at(1, {"status"}).output.find("witness") != std::string::npos);
+  REQUIRE(c.at(0, {"member", "list"}).output.contains("n3    witness"));
+  REQUIRE(c.at(1, {"status"}).output.contains("witness"));
   const auto words = make_words(600);
   done(c.at(2, {"import", "-"}, lines_of(words, 0, 100)));
 
@@ -108,7 +108,7 @@ TEST_CASE("a new cluster can have a witness") {
   done(c.at(leader, {"import", "-"}, lines_of(words, 300, 500)));
   const command_result survivor = c.run({"recover", "--data-dir", c.data(2), "--force-new-cluster"});
   REQUIRE(survivor.code != 0);
-  REQUIRE(survivor.errors.find("n3 is a witness") != std::string::npos);
+  REQUIRE(survivor.errors.contains("n3 is a witness"));
 
   // At first, a configuration file that differs is refused. Later it has no effect on the members.
   const std::string own_file = read_file(c.config(2));
@@ -130,7 +130,7 @@ TEST_CASE("a new cluster can have a witness") {
   REQUIRE(c.logged(2, "differs from the members of the running cluster: n3 is a witness"));
   done(c.at(2, {"import", "-"}, lines_of(words, 500, 600)));
   REQUIRE(c.status(2)->keys == 0);
-  REQUIRE(c.at(1, {"member", "list"}).output.find("n3    witness") != std::string::npos);
+  REQUIRE(c.at(1, {"member", "list"}).output.contains("n3    witness"));
 
   c.kill_all();
   REQUIRE(holds(c, 0, words[599].key));
@@ -139,7 +139,7 @@ TEST_CASE("a new cluster can have a witness") {
   c.start(1);
   c.wait_healthy(1);
   const std::string all = c.at(1, {"export"}).output;
-  for (const word& w : words) REQUIRE(all.find(w.key + "\t" + w.value + "\n") != std::string::npos);
+  for (const word& w : words) REQUIRE(all.contains(w.key + "\t" + w.value + "\n"));
 }
 
 } // namespace quorumd::testing

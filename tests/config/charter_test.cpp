@@ -23,8 +23,7 @@ TEST_CASE("HotStuff refuses the keys that would have no effect") {
                           "tls.trust_unknown_members=false", "link.endpoints=h:1"}) {
     const auto read = parse(chartered, "f.yaml", lines{one});
     REQUIRE_MESSAGE(read.has_error(), std::string(one));
-    CHECK_MESSAGE(read.error().text().find("no such key with cluster.protocol=hotstuff") != std::string::npos,
-                  read.error().text());
+    CHECK_MESSAGE(read.error().text().contains("no such key with cluster.protocol=hotstuff"), read.error().text());
   }
 }
 

@@ -78,7 +78,7 @@ TEST_CASE("every key has a description, is in the example, and accepts its defau
     const std::size_t section = example.find("\n" + key.path.substr(0, dot) + ":\n");
     REQUIRE(section != std::string::npos);
     const std::string block = example.substr(section + 1, example.find("\n\n", section) - section);
-    CHECK(block.find(" " + key.path.substr(dot + 1) + ":") != std::string::npos);
+    CHECK(block.contains(" " + key.path.substr(dot + 1) + ":"));
     if (key.required) continue;
     if (key.type == "address" || key.type == "path" || key.type == "mode") continue; // its default is a description
     CHECK_FALSE(key.default_text.empty());
@@ -108,7 +108,7 @@ TEST_CASE("the package's file lets a node join by variables or by the command li
 TEST_CASE("the example is read alike as Ansible writes it, and with other line ends") {
   const auto changed = [](std::string_view from, std::string_view to) {
     std::string text = example_yaml();
-    REQUIRE(text.find(from) != std::string::npos);
+    REQUIRE(text.contains(from));
     for (std::size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size())
       text.replace(at, from.size(), to);
     const auto read = parse(text, "q.yaml");
@@ -122,7 +122,7 @@ TEST_CASE("the example is read alike as Ansible writes it, and with other line e
     CHECK(changed(": off\n", no) == usual);
   }
   for (const char* yes : {"pprof: True", "pprof: yes"}) CHECK(changed("pprof: false", yes).http.pprof);
-  CHECK(parse(std::string(100'000, '['), "q.yaml").error().text().find("nested too deeply") != std::string::npos);
+  CHECK(parse(std::string(100'000, '['), "q.yaml").error().text().contains("nested too deeply"));
 }
 
 TEST_CASE("the compose file's members are valid and consistent") {

@@ -78,7 +78,7 @@ TEST_CASE("etcd's flags become keys, notes or errors") {
   };
   for (const auto& [line, part] : cases) {
     const std::string got = from_etcd(line);
-    CHECK_MESSAGE(got.find(part) != std::string::npos, got);
+    CHECK_MESSAGE(got.contains(part), got);
   }
 }
 

@@ -141,7 +141,7 @@ TEST_CASE("the error for a text that is not YAML has a position") {
   const auto found = complaints(sample + "raft: {tick: 10ms\nlog: x\n");
   REQUIRE(found.size() == 1);
   CHECK(found[0].starts_with("f.yaml:14:"));
-  CHECK(found[0].find("expected YAML: ") != std::string::npos);
+  CHECK(found[0].contains("expected YAML: "));
 }
 
 // The reason names the wrong part of the address.
@@ -192,7 +192,7 @@ TEST_CASE("an empty file lacks the required keys") {
 
 // Control characters in names are written as text, and long names are shortened.
 TEST_CASE("quoted text cannot control the terminal") {
-  CHECK(complaints(sample + "log: {level: \"\\e[31mred\"}\n")[0].find("`\\x1b[31mred`") != std::string::npos);
+  CHECK(complaints(sample + "log: {level: \"\\e[31mred\"}\n")[0].contains("`\\x1b[31mred`"));
   CHECK(complaints(sample + "log: {level: " + std::string(5000, 'x') + "}\n")[0].size() < 250);
 }
 

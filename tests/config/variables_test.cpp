@@ -55,8 +55,7 @@ TEST_CASE("a variable can define the members") {
           "QUORUMD_CLUSTER_MEMBERS: cluster.members: expected NAME=HOST:PORT, several with commas between, got `n1`"});
   CHECK(mistakes_of({"QUORUMD_CLUSTER_MEMBERS=n1=here"})[0].starts_with(
       "QUORUMD_CLUSTER_MEMBERS: cluster.members.n1: expected HOST:PORT"));
-  CHECK(mistakes_of({"QUORUMD_CLUSTER_MEMBERS=n9=h:1"})[0].find("expected one of cluster.members (n9), got `n1`") !=
-        std::string::npos);
+  CHECK(mistakes_of({"QUORUMD_CLUSTER_MEMBERS=n9=h:1"})[0].contains("expected one of cluster.members (n9), got `n1`"));
 }
 
 // A variable of this form without a matching key is an error. Other variables are ignored.

@@ -150,19 +150,19 @@ TEST_CASE("misuse aborts") {
       g.spawn(wait_and_say(&m, &e, "b"));
     });
   });
-  CHECK(two.find("two coroutines wait for one event of loop 'manual'") != std::string::npos);
+  CHECK(two.contains("two coroutines wait for one event of loop 'manual'"));
   const std::string under = last_words([&] {
     std::optional<event> e(std::in_place, m.loop);
     task_group g(m.loop);
     m.on_loop([&] { g.spawn(wait_and_say(&m, &*e, "a")); });
     e.reset();
   });
-  CHECK(under.find("an event of loop 'manual' was destroyed while a coroutine waited for it") != std::string::npos);
+  CHECK(under.contains("an event of loop 'manual' was destroyed while a coroutine waited for it"));
   const std::string elsewhere = last_words([&] {
     event e(m.loop);
     e.set();
   });
-  CHECK(elsewhere.find("an object of loop 'manual' was used outside that loop") != std::string::npos);
+  CHECK(elsewhere.contains("an object of loop 'manual' was used outside that loop"));
 }
 
 } // namespace

@@ -59,7 +59,7 @@ TEST_CASE("here is inside a handler") {
   CHECK_FALSE(inner.loop.here());
   outer.on_loop([&] { outer.loop.assert_here(); });
   const std::string words = last_words([&] { outer.loop.assert_here(); });
-  CHECK(words.find("an object of loop 'manual' was used outside that loop") != std::string::npos);
+  CHECK(words.contains("an object of loop 'manual' was used outside that loop"));
 }
 
 // A loop destroys handlers that it never ran.

@@ -220,7 +220,7 @@ TEST_CASE("a group destroyed with a task alive aborts") {
     m.on_loop([&] { g->spawn(sleep(&m, 1h, "a")); });
     g.reset();
   });
-  CHECK(words.find("a task group of loop 'manual' ended with 1 tasks alive") != std::string::npos);
+  CHECK(words.contains("a task group of loop 'manual' ended with 1 tasks alive"));
 }
 
 } // namespace

@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const coro::certificate c = tls::describe(parsed.get(), user);
     std::string all = c.user + c.common_name;
     for (const std::string& name : c.names) all += name;
-    QUORUMD_INVARIANT(all.find('\0') == std::string::npos && std::ranges::count(c.names, "") == 0, "names are whole");
+    QUORUMD_INVARIANT(!all.contains('\0') && std::ranges::count(c.names, "") == 0, "names are whole");
   }
   return 0;
 }

@@ -195,7 +195,7 @@ void write_logs(const std::filesystem::path& at) {
     for (std::uint64_t sequence = 1; sequence <= 4; ++sequence) {
       const auto paths = files.paths();
       const std::string path = "/data/wal/" + storage::segment_name(sequence);
-      if (std::find(paths.begin(), paths.end(), path) != paths.end()) append(b, files.contents(path));
+      if (std::ranges::contains(paths, path)) append(b, files.contents(path));
     }
     f.add(b);
   }

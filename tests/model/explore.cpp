@@ -19,7 +19,7 @@ configuration voters_of(const std::vector<std::uint64_t>& ids, std::size_t nodes
 }
 
 bool contains(const std::vector<std::uint32_t>& all, std::uint32_t one) {
-  return std::find(all.begin(), all.end(), one) != all.end();
+  return std::ranges::contains(all, one);
 }
 
 } // namespace

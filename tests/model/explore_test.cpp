@@ -58,7 +58,7 @@ void check_found(const bounds& b, bug m, const std::string& broken) {
   const std::string text = found(b, m);
   MESSAGE(quorumd::test::name_of(m), ": ", text);
   CHECK_MESSAGE(text.starts_with(broken), quorumd::test::name_of(m));
-  CHECK(text.find("\n1. node ") != std::string::npos);
+  CHECK(text.contains("\n1. node "));
 }
 
 } // namespace

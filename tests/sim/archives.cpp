@@ -231,14 +231,14 @@ coro::task<complaint> archives::check(archive::history_folder folder) {
   for (const std::uint64_t at_ms : times) {
     auto state = co_await restore(folder, at_ms);
     // The clocks of a leader and of the archiver's member differ a little.
-    if (!state && state.error().text.find("newer than its name") != std::string::npos) continue;
-    if (!state && state.error().text.find("ambiguous") != std::string::npos && has_wrong_clocks) continue;
+    if (!state && state.error().text.contains("newer than its name")) continue;
+    if (!state && state.error().text.contains("ambiguous") && has_wrong_clocks) continue;
     // A step back may end a history whose last chain has no snapshot yet. conclude() requires the end of the newest.
     if (!state && state.error().is == archive::failure::kind::missing && at_ms == archive::latest && has_wrong_clocks)
       continue;
     if (!state) co_return state.error().text;
     if (has_wrong_clocks)
-      std::erase_if(state->damage, [](const std::string& why) { return why.find("ambiguous") != std::string::npos; });
+      std::erase_if(state->damage, [](const std::string& why) { return why.contains("ambiguous"); });
     if (complaint wrong = compare(*state); !wrong.empty()) co_return wrong;
     std::unique_ptr<kv::store>& store = state->groups.front().state.store;
     newest_restored_ = std::max(newest_restored_, store->current().value());

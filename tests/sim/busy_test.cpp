@@ -300,7 +300,7 @@ TEST_CASE("a member that replays its log and wins an election hands over") {
 
 TEST_CASE("a member that replays its log gets the leadership afterwards, by its priority or by request") {
   replay_world w(1);
-  CHECK(transfer_to(w, w.replayer).text.find("is still applying its log") != std::string::npos);
+  CHECK(transfer_to(w, w.replayer).text.contains("is still applying its log"));
   REQUIRE(change_members(w, higher_priority_for(w.replayer)).error == node::request_errc::none);
   CHECK(w.longest_wait() < 500ms);
   CHECK(!w.has_led);

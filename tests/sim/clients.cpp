@@ -36,9 +36,8 @@ clients::clients(scheduler& s, cluster& c, renewals& r, const plan& p, counters&
   c.changes().set_on_expired([this](std::uint64_t lease, std::uint64_t revision, std::uint64_t command) {
     lease_ended(lease, revision, command);
   });
-  c.changes().set_on_foreign([this](std::uint64_t revision) {
-    add_fact({action::kind::put, "-", {}, {}, 0}, revision);
-  });
+  c.changes().set_on_foreign(
+      [this](std::uint64_t revision) { add_fact({action::kind::put, "-", {}, {}, 0}, revision); });
 }
 
 void clients::start() {

@@ -76,13 +76,13 @@ void machine::on_handshake_refused(node_id who, const std::string&, const std::s
       blame("refuses " + other->name() + ": " + why);
     return;
   }
-  if (why.find("SPLIT") != std::string::npos && !is_estranged && !(who && owner.machine_of(who).is_estranged))
+  if (why.contains("SPLIT") && !is_estranged && !(who && owner.machine_of(who).is_estranged))
     owner.complain("members of one history report: " + why);
   if (who && owner.machine_of(who).impostor) ++owner.counts()[counter::impostors];
 }
 
 void machine::bad_client(const std::string& remote, const std::string& why) {
-  if (owner.the_plan().load.keyspaces != 0 && why.find("keyspace") != std::string::npos) return note("refuses: " + why);
+  if (owner.the_plan().load.keyspaces != 0 && why.contains("keyspace")) return note("refuses: " + why);
   if (owner.the_plan().maintenance && why.starts_with("an operator")) return note("closes " + remote + ": " + why);
   if (crashed || owner.network().has_left(remote)) return note("hears nothing more of " + remote + ": " + why);
   blame("takes " + remote + " for an invalid client: " + why);

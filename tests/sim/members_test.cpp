@@ -155,7 +155,7 @@ TEST_CASE("a node that joins accepts the log of a leader that was replaced since
   join(w, replaced);
   const auto votes = [&] {
     const auto& voters = w.core(w.cluster().leader()).members().voters;
-    return std::find(voters.begin(), voters.end(), replaced) != voters.end();
+    return std::ranges::contains(voters, replaced);
   };
   REQUIRE(w.until([&] { return w.cluster().leader() && votes(); }, 10s));
   w.go_on(2s); // its new directory is recorded

@@ -119,7 +119,7 @@ void nemesis::perform(const fault& f) {
   random_ = f.random;
   clock_.trace().set_because_of(f.number);
   const auto ids = cluster_.ids();
-  const bool known = std::find(ids.begin(), ids.end(), f.who) != ids.end();
+  const bool known = std::ranges::contains(ids, f.who);
   if (f.kind == fault_kind::split) {
     std::vector<node_id> staying;
     for (const node_id id : ids)
@@ -318,7 +318,7 @@ void nemesis::tell_of(const std::vector<link>& cut) {
   if (cut.empty()) return; // one of the parts was empty
   std::string text;
   for (const auto& [from, to] : cut) {
-    const bool both = std::find(cut.begin(), cut.end(), link(to, from)) != cut.end();
+    const bool both = std::ranges::contains(cut, link(to, from));
     if (both && from > to) continue;
     text += (text.empty() ? "nothing passes: " : ", ") + name_of_host(from) + (both ? "-" : "->") + name_of_host(to);
   }
@@ -340,7 +340,7 @@ void nemesis::split(const std::vector<node_id>& here) {
   std::vector<link> cut;
   for (const node_id a : here)
     for (const node_id b : cluster_.ids()) {
-      if (std::find(here.begin(), here.end(), b) != here.end()) continue;
+      if (std::ranges::contains(here, b)) continue;
       cut.emplace_back(a.value(), b.value());
       cut.emplace_back(b.value(), a.value());
     }

@@ -348,8 +348,7 @@ void operator_acts::delete_keyspace() {
     const testing::memory_files& disk = cluster_.disk(id).memory();
     const auto holds_it = [&](const std::string& path) {
       const std::vector<std::byte> bytes = disk.contents(path);
-      return std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()).find(secret) !=
-             std::string_view::npos;
+      return std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()).contains(secret);
     };
     for (; cluster_.wrong().empty() && std::ranges::any_of(disk.paths(), holds_it); host_.wait(2s))
       if (host_.clock().now() > limit) complain("the keyspace's value stays on the disk of " + name_of(id));

@@ -27,7 +27,7 @@ coro::task<void> quota_filler::fill(coro::time_point until) {
   while (host_.clock().now() < until) {
     const std::string key = "quota/" + std::to_string(++keys_);
     const client::call_result answer = co_await send(kv::put{.key = key, .value = value});
-    if (answer || answer.error().message().find("quota") == std::string::npos) continue;
+    if (answer || !answer.error().message().contains("quota")) continue;
     ++cluster_.counts()[counter::quota_refusals];
     if (!keys_have_filled_ && !cluster_.the_plan().charter)
       cluster_.complain("a put is refused although the keys fit: " + answer.error().message());

@@ -30,8 +30,7 @@ std::string wrong_in(std::vector<const char*> words) {
 }
 
 bool any_has(const std::vector<std::string>& lines, const std::string& what) {
-  return std::any_of(lines.begin(), lines.end(),
-                     [&](const std::string& l) { return l.find(what) != std::string::npos; });
+  return std::any_of(lines.begin(), lines.end(), [&](const std::string& l) { return l.contains(what); });
 }
 
 operation put(std::uint64_t id, const std::string& key, std::uint64_t revision) {
@@ -125,7 +124,7 @@ TEST_CASE("overrides are written as valid options") {
 TEST_CASE("the error for a wrong argument names it") {
   CHECK(wrong_in({"--seed", "7", "--skip", "3,5"}).empty());
   CHECK(wrong_in({"--minutes", "0.5", "--from", "3", "--mutant", "join-anywhere"}).empty());
-  CHECK(wrong_in({}).find("--seed") != std::string::npos);
+  CHECK(wrong_in({}).contains("--seed"));
   CHECK(wrong_in({"--seed", "x"}) == "--seed: 'x' is not a seed");
   CHECK(wrong_in({"--seed"}) == "--seed needs a value");
   CHECK(wrong_in({"--sed", "1"}) == "unknown: '--sed'");
@@ -136,7 +135,7 @@ TEST_CASE("the error for a wrong argument names it") {
   CHECK(wrong_in({"--seed", "1", "--skip", "0"}).starts_with("--skip: '0'"));
   CHECK(wrong_in({"--seed", "1", "--nodes", "8"}) == "--nodes: '8' is not a number from 1 to 7");
   CHECK(wrong_in({"--seeds", "5..1"}).starts_with("--seeds: '5..1'"));
-  CHECK(wrong_in({"--seeds", "1..5", "--clients", "1"}).find("--clients 1") != std::string::npos);
+  CHECK(wrong_in({"--seeds", "1..5", "--clients", "1"}).contains("--clients 1"));
   CHECK(wrong_in({"--seed", "1", "--from", "1"}) == "--from needs --minutes");
   CHECK(wrong_in({"--minutes", "-1"}) == "--minutes: '-1' is not a number of minutes");
   CHECK(wrong_in({"--seed", "1", "--mutant", "m"}).starts_with("--mutant: unknown mutant 'm'"));

@@ -268,7 +268,7 @@ TEST_CASE("a learner is not promoted before it has the snapshot, or while it lac
   w.go_on(300ms);
   const node::member_answer early = w.change(promote);
   CHECK(early.error != node::request_errc::none);
-  CHECK_MESSAGE(early.text.find(by_snapshot ? "snapshot" : "MiB behind") != std::string::npos, early.text);
+  CHECK_MESSAGE(early.text.contains(by_snapshot ? "snapshot" : "MiB behind"), early.text);
   REQUIRE(w.until([&] { return !w.cluster().the_node(w.fourth).is_joining(); }, 60s));
   w.go_on(100ms);
   CHECK(w.change(promote).error == node::request_errc::none);

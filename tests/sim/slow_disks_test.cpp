@@ -85,7 +85,7 @@ node::member_answer change_at_leader(test_cluster& w, const client::member_chang
 bool keeps_sound_follower(test_cluster& w) {
   const node_id sound(6 - w.follower().value() - w.cluster().leader().value());
   const client::member_change c{.action = client::member_action::remove, .members = {{.name = name_of(sound)}}};
-  return change_at_leader(w, c).text.find("log lags") != std::string::npos;
+  return change_at_leader(w, c).text.contains("log lags");
 }
 
 } // namespace

@@ -104,7 +104,7 @@ TEST_CASE("a store that outgrows its volume is refused while a snapshot still fi
   for (const node_id id : w.cluster().members()) w.cluster().disk(id).set_capacity(4 * volume_store_bytes);
   std::size_t n = 0;
   for (; n != 4 * volume_keys && w.failures() < 30; n += 10) put_ten(w, n, SIZE_MAX);
-  CHECK(w.last_failure().find("refuses puts") != std::string::npos);
+  CHECK(w.last_failure().contains("refuses puts"));
   CHECK(w.answered() > volume_keys * 3 / 2);
   CHECK(w.answered() < volume_keys * 2);
 

@@ -185,7 +185,7 @@ TEST_CASE("the leader refuses puts for a follower's memory, until that grows") {
   };
   for (int n = 0; n < 20; ++n) put(n);
   CHECK(w.answered() == 9);
-  CHECK(w.last_failure().find("memory limit") != std::string::npos);
+  CHECK(w.last_failure().contains("memory limit"));
   small.set_memory_limit(0);
   w.go_on(2s);
   put(20);

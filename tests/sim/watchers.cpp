@@ -273,7 +273,7 @@ std::string watchers::why_behind() {
   for (watcher& w : watchers_) {
     const std::string name = "watcher " + std::to_string(w.number);
     if (w.sits == nullptr) return name + " is nowhere";
-    if (std::find(members.begin(), members.end(), w.at) == members.end()) {
+    if (!std::ranges::contains(members, w.at)) {
       leave(w);
       return name + " is at " + name_of(w.at) + ", which is not a member";
     }

@@ -73,7 +73,7 @@ inline std::size_t check_pages(const std::filesystem::path& folder,
     std::ifstream in(path, std::ios::binary);
     const std::string page{std::istreambuf_iterator<char>(in), {}};
     const std::string now = run(page);
-    CHECK_MESSAGE(now.find("BROKEN") == std::string::npos, path.filename().string());
+    CHECK_MESSAGE(!now.contains("BROKEN"), path.filename().string());
     if (std::getenv("QUORUMD_REGENERATE") != nullptr) {
       std::ofstream(path, std::ios::binary | std::ios::trunc) << now;
     } else {

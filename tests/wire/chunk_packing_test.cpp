@@ -58,7 +58,7 @@ std::string refusal(std::span<const std::byte> frame, std::size_t packed_of) {
 
 bool says(const std::string& text, const char* part) {
   CAPTURE(text);
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 } // namespace

@@ -61,7 +61,7 @@ TEST_CASE("each mismatch is refused with its reason") {
   CHECK(refusal([](hello& h) { h.version_min = h.version_max = 9; }) == "protocol versions 2 to 2 here, 9 to 9 there");
   CHECK(refusal([](hello& h) { h.cluster_name = "prod"; }) == "cluster demo here, cluster prod there");
   CHECK(refusal([](hello& h) { h.cluster = cluster_id(78); }).starts_with("cluster id 000000000000004d here"));
-  CHECK(refusal([](hello& h) { h.id = node_id(1); }).find("this node's own id") != std::string::npos);
+  CHECK(refusal([](hello& h) { h.id = node_id(1); }).contains("this node's own id"));
   CHECK(refusal([](hello&) {}, node_id(3)) == "dialed n3 (0000000000000003), but n2 (0000000000000002) answered");
   CHECK(refusal([](hello& h) { h.expected = node_id(3); }) ==
         "n2 (0000000000000002) expects to talk to node 0000000000000003, but this is n1 (0000000000000001)");
@@ -71,7 +71,7 @@ TEST_CASE("each mismatch is refused with its reason") {
               h.name = "n9";
             },
             node_id()) == "n9 (0000000000000009) is not a member of cluster demo in the configuration here");
-  CHECK(refusal([](hello& h) { h.incarnation = incarnation(); }).find("no incarnation") != std::string::npos);
+  CHECK(refusal([](hello& h) { h.incarnation = incarnation(); }).contains("no incarnation"));
   CHECK(refusal([](hello& h) { h.members[2].address = "127.0.0.1:9"; }) ==
         "the member lists differ: member n3: 127.0.0.1:12383 here, 127.0.0.1:9 there" + advice);
   CHECK(refusal([](hello& h) { h.members[2].name = "x"; }) ==
@@ -100,7 +100,7 @@ TEST_CASE("the later change of members counts") {
     return check_hello(self, other, node_id()).value_or("accepted");
   };
   const auto other_list = [](hello& h) { h.members.pop_back(); };
-  CHECK(refusal_at(0, 0, other_list).find("quorumd member") != std::string::npos);
+  CHECK(refusal_at(0, 0, other_list).contains("quorumd member"));
   CHECK(refusal_at(7, 0, other_list) == "accepted");
   CHECK(refusal_at(0, 7, other_list) == "accepted");
   CHECK(refusal_at(7, 9, other_list) == "accepted");
@@ -110,13 +110,12 @@ TEST_CASE("the later change of members counts") {
     h.name = "n4";
   };
   CHECK(refusal_at(0, 0, stranger)
-            .find("n4 (0000000000000004) is not a member of cluster demo in the configuration here") !=
-        std::string::npos);
+            .contains("n4 (0000000000000004) is not a member of cluster demo in the configuration here"));
   CHECK(refusal_at(7, 9, stranger) == "accepted");
   CHECK(refusal_at(0, 9, stranger) == "accepted");
   for (const std::uint64_t there : {0, 7}) {
     const std::string why = refusal_at(7, there, stranger);
-    CHECK(why.find("it was removed, or never added") != std::string::npos);
-    CHECK(why.find("quorumd member add n4=HOST:PORT") != std::string::npos);
+    CHECK(why.contains("it was removed, or never added"));
+    CHECK(why.contains("quorumd member add n4=HOST:PORT"));
   }
 }

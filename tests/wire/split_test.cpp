@@ -42,8 +42,8 @@ TEST_CASE("members of one history are not split, however far one lags") {
 TEST_CASE("a second history is a split, even if it has recorded the survivor") {
   local_identity survivor = with_history(1, 11, {{1, 11}, {2, 21}, {3, 31}});
   const local_identity second = with_history(2, 22, {{2, 22}, {3, 32}});
-  CHECK(split_between(survivor, second).find("n1 has the earlier one") != std::string::npos);
-  CHECK(split_between(second, survivor).find("n1 has the earlier one") != std::string::npos);
+  CHECK(split_between(survivor, second).contains("n1 has the earlier one"));
+  CHECK(split_between(second, survivor).contains("n1 has the earlier one"));
   CHECK_FALSE(split_between(survivor, with_history(2, 22, {{1, 11}, {2, 22}})).empty());
   survivor.cluster_name = "etcd-0123456789abcdef";
   CHECK_FALSE(split_between(survivor, second).empty());

@@ -103,7 +103,7 @@ TEST_CASE("the number of connected non-members is limited") {
   hello h = make_hello(identity(12), n1);
   h.members_index = log_index(9);
   third.say_hello(h);
-  CHECK(third.hear_goodbye().find("too many nodes that are not members") != std::string::npos);
+  CHECK(third.hear_goodbye().contains("too many nodes that are not members"));
 }
 
 TEST_CASE("a member with a new address is dialed there") {

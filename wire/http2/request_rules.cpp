@@ -15,7 +15,7 @@ constexpr std::array<std::string_view, 5> of_http_1{"connection", "keep-alive", 
 bool is_name(std::string_view name) {
   constexpr std::string_view marks = "!#$%&'*+-.^_`|~";
   return !name.empty() && std::all_of(name.begin(), name.end(), [&](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || marks.find(c) != std::string_view::npos;
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || marks.contains(c);
   });
 }
 
@@ -29,7 +29,7 @@ bool request_rules::header(std::string_view name, std::string_view value) {
   if (!is_value(value)) return false;
   if (name.starts_with(':')) return pseudo_header(name, value);
   regular_ = true;
-  if (!is_name(name) || std::find(of_http_1.begin(), of_http_1.end(), name) != of_http_1.end()) return false;
+  if (!is_name(name) || std::ranges::contains(of_http_1, name)) return false;
   if (name == "te") return value == "trailers";
   if (name != "content-length") return true;
   std::uint64_t length = 0;

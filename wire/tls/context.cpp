@@ -33,7 +33,7 @@ std::string text_of(const ASN1_STRING* s) {
   if (n < 0) return {};
   std::string out(reinterpret_cast<const char*>(text), static_cast<std::size_t>(n));
   OPENSSL_free(text);
-  return out.find('\0') == std::string::npos ? out : std::string(); // half a name could be another one's
+  return !out.contains('\0') ? out : std::string(); // half a name could be another one's
 }
 
 /// Empty if there are several.
@@ -157,8 +157,7 @@ void context::choose_protocols() {
 /// The certificate only carries the key. The handshake still proves that each end holds its own.
 std::string context::show_key() {
   SSL_CTX_set_verify(native_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-  SSL_CTX_set_cert_verify_callback(
-      native_, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+  SSL_CTX_set_cert_verify_callback(native_, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
   SSL_CTX_set_num_tickets(native_, 0);
   EVP_PKEY* const key = options_.own_key->native();
   const certificate_ptr own(X509_new());
@@ -193,7 +192,7 @@ std::string context::read_identity() {
   if (X509_cmp_current_time(X509_get0_notBefore(own)) > 0)
     warnings_.push_back(options_.certificate + ": the certificate is valid only from " +
                         time_text(time_of(X509_get0_notBefore(own))));
-  struct stat file {};
+  struct stat file{};
   if (::stat(options_.key.c_str(), &file) == 0 && (file.st_mode & S_IROTH) != 0)
     warnings_.push_back(options_.key + ": every user of this machine can read the private key: chmod o-r it");
   return {};

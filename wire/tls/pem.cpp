@@ -61,7 +61,7 @@ std::string write_file(const std::string& path, std::string_view text, bool secr
   ::unlink(part.c_str());
   const int folder = ::open(std::filesystem::absolute(path).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const int fd = folder < 0 ? -1 : ::open(part.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, secret ? 0600 : 0644);
-  struct stat owner {};
+  struct stat owner{};
   const bool written = fd >= 0 && ::fstat(folder, &owner) == 0 &&
                        (::geteuid() != 0 || owner.st_uid == 0 || ::fchown(fd, owner.st_uid, owner.st_gid) == 0) &&
                        ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0 &&
@@ -103,7 +103,7 @@ std::string read_key(const std::string& path, key_ptr& into) {
 std::string read_public_key(const std::string& path, key_ptr& into) {
   std::string bytes;
   if (std::string wrong = read_file(path, bytes); !wrong.empty()) return wrong;
-  if (bytes.find("PRIVATE KEY-----") != std::string::npos) return read_key(path, into);
+  if (bytes.contains("PRIVATE KEY-----")) return read_key(path, into);
   bool passphrase = false;
   const certificate_ptr certificate(PEM_read_bio_X509(over(bytes).get(), nullptr, give_no_passphrase, &passphrase));
   into.reset(certificate ? X509_get_pubkey(certificate.get())
@@ -117,7 +117,7 @@ std::string read_revocation_lists(const std::string& path, std::vector<crl_ptr>&
   if (std::string wrong = read_file(path, bytes); !wrong.empty()) return wrong;
   const std::size_t before = into.size();
   const bio_ptr from = over(bytes);
-  if (bytes.find("-----BEGIN") != std::string::npos) {
+  if (bytes.contains("-----BEGIN")) {
     while (X509_CRL* const one = PEM_read_bio_X509_CRL(from.get(), nullptr, nullptr, nullptr)) into.emplace_back(one);
     if (!ended_well()) return path + ": it is damaged";
   } else if (X509_CRL* const one = d2i_X509_CRL_bio(from.get(), nullptr)) {

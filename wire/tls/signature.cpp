@@ -84,8 +84,7 @@ std::string ecdsa_to_der(std::string_view both, int bits) {
 key_ptr secret_in(std::ifstream file) {
   std::string secret(65'537, '\0');
   secret.resize(static_cast<std::size_t>(file.read(secret.data(), std::ssize(secret)).gcount()));
-  const bool is_public =
-      secret.find("PUBLIC KEY-") != std::string::npos || secret.find("CERTIFICATE-") != std::string::npos;
+  const bool is_public = secret.contains("PUBLIC KEY-") || secret.contains("CERTIFICATE-");
   if (secret.empty() || !file.eof() || is_public) return nullptr;
   return key_ptr(EVP_PKEY_new_raw_private_key(EVP_PKEY_HMAC, nullptr, bytes_of(secret), secret.size()));
 }

@@ -31,7 +31,7 @@ class watched_files {
   [[nodiscard]] std::vector<std::int64_t> signature() const {
     std::vector<std::int64_t> out;
     for (const std::string& path : paths_) {
-      struct stat file {};
+      struct stat file{};
       if (::stat(path.c_str(), &file) != 0) file = {};
       out.insert(out.end(),
                  {file.st_ctim.tv_sec, file.st_ctim.tv_nsec, file.st_size, static_cast<std::int64_t>(file.st_ino)});

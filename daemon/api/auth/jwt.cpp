@@ -118,7 +118,7 @@ std::optional<jwt_claims> jwt_keys::verify(std::string_view token) const {
 bool jwt_keys::is_for_us(const jwt_claims& c) const {
   if (!c.log_in.empty()) return true;
   const auto is_in = [](const std::vector<std::string>& all, const std::string& one) {
-    return std::ranges::find(all, one) != all.end();
+    return std::ranges::contains(all, one);
   };
   if (!options_.issuers.empty() && !is_in(options_.issuers, c.issuer)) return false;
   if (!c.audiences) return options_.audiences.empty();

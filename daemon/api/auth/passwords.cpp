@@ -81,7 +81,7 @@ std::optional<scrypt_hash> parse(std::string_view text) {
 }
 /// Empty if bcrypt would ignore a part of the password.
 std::string bcrypt(const std::string& password, unsigned cost) {
-  if (password.size() > 72 || password.find('\0') != std::string::npos) return {};
+  if (password.size() > 72 || password.contains('\0')) return {};
   char setting[CRYPT_GENSALT_OUTPUT_SIZE];
   if (crypt_gensalt_rn("$2a$", cost, random_bytes(salt_bytes).data(), salt_bytes, setting, sizeof setting) == nullptr)
     return {};
@@ -117,7 +117,7 @@ bool matches_password(std::string_view password, const std::string& hashed) {
   auto data = std::make_unique<crypt_data>();
   const std::string text(password);
   const char* const made = crypt_r(text.c_str(), hashed.c_str(), data.get());
-  const bool is_whole = text.find('\0') == std::string::npos; // crypt_r ignores everything after a zero byte
+  const bool is_whole = !text.contains('\0'); // crypt_r ignores everything after a zero byte
   const bool matches = made != nullptr && same(made, hashed) && is_whole;
   OPENSSL_cleanse(data.get(), sizeof(crypt_data));
   return matches;

@@ -5,7 +5,7 @@
 namespace quorumd::api {
 namespace {
 
-pool child_of(shared_budget* member, pool shared_budget::*which) {
+pool child_of(shared_budget* member, pool shared_budget::* which) {
   return pool(0, member != nullptr ? &(member->*which) : nullptr, pool::sharing::fair);
 }
 

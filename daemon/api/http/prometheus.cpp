@@ -106,7 +106,7 @@ void append(std::string& out, const std::string& name, const shown_as& form, con
 }
 
 void append(std::string& out, const client::reading& r, bool first) {
-  const bool grows = std::find(growing.begin(), growing.end(), r.name) != growing.end();
+  const bool grows = std::ranges::contains(growing, r.name);
   const bool time = r.name.ends_with("_ns");
   std::string name = metric_name(time ? r.name.substr(0, r.name.size() - 3) + "_seconds" : r.name);
   if (grows) name += "_total";

@@ -60,7 +60,7 @@ std::optional<age_key> decode_key(const std::string& given, std::string_view pre
 
 /// The content of a key's file may stand where its name belongs, and no message may repeat it.
 bool has_secret_key(const std::string& argument) {
-  return absl::AsciiStrToLower(argument).find(std::string(secret_prefix) + '1') != std::string::npos;
+  return absl::AsciiStrToLower(argument).contains(std::string(secret_prefix) + '1');
 }
 
 /// No error quotes the file, which may hold a secret.

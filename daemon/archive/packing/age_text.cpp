@@ -88,7 +88,7 @@ result<> armor_decoder::add(std::string_view text) {
   std::string out;
   for (const char c : text) {
     const bool is_outside = at_ == place::after || (at_ == place::before && line_.empty());
-    if (is_outside && white_space.find(c) != std::string_view::npos) continue;
+    if (is_outside && white_space.contains(c)) continue;
     if (at_ == place::after || line_.size() > line_columns + 1) return damaged_armor();
     if (c != '\n')
       line_ += c;

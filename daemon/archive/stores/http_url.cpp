@@ -41,7 +41,7 @@ std::optional<http_url> parse_http_url(std::string_view text, coro::scheme usual
     url.user_info = percent_decoded(text.substr(0, at));
     text.remove_prefix(at + 1);
   }
-  const bool has_port = text.find(':') != std::string_view::npos && !text.ends_with(']');
+  const bool has_port = text.contains(':') && !text.ends_with(']');
   const auto server = coro::parse_endpoint(std::string(text) + (has_port ? "" : usual_port_suffix(scheme)));
   if (!server) return std::nullopt;
   url.server = {server->host, server->port, scheme};
@@ -57,7 +57,7 @@ bool is_loopback_host(const std::string& host) {
 std::string percent_encoded(std::string_view text, std::string_view plain) {
   std::string out;
   for (const char c : text)
-    if (absl::ascii_isalnum(c) || plain.find(c) != std::string_view::npos)
+    if (absl::ascii_isalnum(c) || plain.contains(c))
       out += c;
     else
       append_percent_escape(out, static_cast<std::uint8_t>(c));

@@ -26,7 +26,7 @@ bool is_in_address_range(const std::string& host, const std::string& range) {
 /// `rule` is one item of NO_PROXY. The rule and the host are in lower case.
 bool is_exempt_by(std::string rule, const std::string& host, std::uint16_t port) {
   if (rule == "*") return true;
-  if (rule.find('/') != std::string::npos) return is_in_address_range(host, rule);
+  if (rule.contains('/')) return is_in_address_range(host, rule);
   if (const auto with_port = coro::parse_endpoint(rule)) {
     if (with_port->port != port) return false;
     rule = with_port->host;

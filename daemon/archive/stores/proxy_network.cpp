@@ -31,7 +31,7 @@ std::optional<unsigned> tunnel_status_of(const boost::system::error_code& why) {
 
 http_headers proxy_network::proxy_headers() const {
   if (proxy_.user_info.empty()) return {};
-  const bool has_password = proxy_.user_info.find(':') != std::string::npos;
+  const bool has_password = proxy_.user_info.contains(':');
   return {{"proxy-authorization", "Basic " + absl::Base64Escape(proxy_.user_info + (has_password ? "" : ":"))}};
 }
 

@@ -41,8 +41,7 @@ result<s3_location> locate_s3(const std::string& url, const s3_options& given, c
 
   const std::string style = first_given({given.style, settings.in_profile("addressing_style")});
   // No wildcard certificate covers a bucket with dots.
-  const bool is_virtual =
-      style == "virtual" || (style != "path" && custom.empty() && bucket.find('.') == std::string::npos);
+  const bool is_virtual = style == "virtual" || (style != "path" && custom.empty() && !bucket.contains('.'));
   if (is_virtual) endpoint->server.host.insert(0, bucket + '.');
   at.root = is_virtual ? "/" : '/' + bucket + '/';
 

@@ -118,7 +118,7 @@ coro::task<result<>> s3_store::complete_upload(const upload* to, std::string_vie
   if (ended.error().is != failure::kind::missing) co_return ended.error();
   // The store also knows no such upload if an earlier attempt has completed it, and its response was lost.
   const auto stored = co_await read(to->name, (to->parts.size() - 1) * part_bytes);
-  co_return stored&&* stored == last_part ? result<>() : unavailable(ended.error().text);
+  co_return stored && *stored == last_part ? result<>() : unavailable(ended.error().text);
 }
 
 coro::task<result<>> s3_store::remove(std::string name) {

@@ -72,9 +72,8 @@ int run_grant_permission(const invocation& in) {
                in.argument(2) + " " + range_text(what) + "?"))
     return config::exit_code::absent;
   const std::string said = "Role " + shown(role) + " may " + in.argument(2) + " " + range_text(what);
-  return run_client(in, [&](command_context& s) {
-    return change_accounts(&s, {kv::grant_permission{role, what}}, said);
-  });
+  return run_client(in,
+                    [&](command_context& s) { return change_accounts(&s, {kv::grant_permission{role, what}}, said); });
 }
 
 int run_role(const invocation& in) {

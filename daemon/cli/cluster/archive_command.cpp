@@ -128,8 +128,7 @@ std::string archive_misuse(const invocation& in, const std::string& action) {
       {"restore", {"keyspace", "format", "force"}}};
   for (const auto& [actions, options] : options_of)
     for (const std::string& option : options)
-      if (in.has(option) && actions.find(action) == std::string::npos)
-        return "--" + option + " only works with archive " + actions;
+      if (in.has(option) && !actions.contains(action)) return "--" + option + " only works with archive " + actions;
   std::error_code absent;
   if (action == "run" &&
       std::filesystem::is_regular_file(std::filesystem::path(in.text("to")) / archive::head_name, absent))

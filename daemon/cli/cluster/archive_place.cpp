@@ -18,7 +18,7 @@ result<std::unique_ptr<archive_place>> archive_place::open(coro::loop& loop, con
   const archive::s3_options given{in.text("s3-endpoint"), in.text("s3-region"), in.text("s3-style"),
                                   in.text("s3-cacert")};
   if (!where.starts_with("s3://")) {
-    if (where.empty() || where == "-" || where.find(":/") != std::string::npos ||
+    if (where.empty() || where == "-" || where.contains(":/") ||
         !(given.endpoint + given.region + given.style + given.authorities).empty())
       return usage(shown(where) + ": expected s3://BUCKET/PREFIX, or a directory without the options for S3");
     place->store_ = std::make_unique<archive::directory_store>(place->files_, place->entropy_, where);

@@ -20,7 +20,7 @@ std::string_view whom_to_ask(const client::member_change& c, const client::membe
   for (const client::member_row& r : m.rows) {
     const bool changes =
         std::any_of(c.members.begin(), c.members.end(), [&](const auto& s) { return s.name == r.name; });
-    const bool is_new = std::find(names.begin(), names.end(), r.name) != names.end();
+    const bool is_new = std::ranges::contains(names, r.name);
     if (changes || is_new || r.role != client::member_role::voter || r.client_address.empty()) continue;
     if (found.empty() || r.leader) found = r.client_address;
   }

@@ -14,8 +14,8 @@ namespace {
 /// A setting of the cluster, with its name in the configuration file.
 struct setting {
   std::string_view name;
-  std::optional<std::uint64_t> kv::configure::*given;
-  std::uint64_t kv::settings::*value;
+  std::optional<std::uint64_t> kv::configure::* given;
+  std::uint64_t kv::settings::* value;
   enum class unit : std::uint8_t { count, bytes, milliseconds } of;
 };
 using unit = setting::unit;

@@ -24,7 +24,7 @@ constexpr std::string_view whole_put = "put.whole";
 
 template <class List>
 bool is_among(const List& list, std::string_view name) {
-  return std::find(list.begin(), list.end(), name) != list.end();
+  return std::ranges::contains(list, name);
 }
 
 bool leads(const node_sight& n) {

@@ -48,7 +48,7 @@ client::client_options with_members(client::client_options o, const client::memb
     const auto at = coro::parse_endpoint(r.client_address);
     if (!at || at->port == 0) continue;
     const client::client_endpoint e{*at, {}};
-    if (std::find(o.endpoints.begin(), o.endpoints.end(), e) == o.endpoints.end()) o.endpoints.push_back(e);
+    if (!std::ranges::contains(o.endpoints, e)) o.endpoints.push_back(e);
   }
   return o;
 }

@@ -6,7 +6,7 @@
 namespace quorumd::cli {
 
 bool csv_records::is_separator(char c) {
-  if (separator_ == '\0' && std::string_view(",;\t").find(c) != std::string_view::npos) separator_ = c;
+  if (separator_ == '\0' && std::string_view(",;\t").contains(c)) separator_ = c;
   return c == separator_ && c != '\0';
 }
 

@@ -29,7 +29,7 @@ class input_file {
   explicit input_file(const std::string& path)
       : name_(path == "-" ? "standard input" : path)
       , fd_(path == "-" ? STDIN_FILENO : ::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
-    struct stat about {};
+    struct stat about{};
     if (fd_ >= 0 && ::fstat(fd_, &about) == 0 && S_ISREG(about.st_mode))
       bytes_ = static_cast<std::uint64_t>(about.st_size);
   }
@@ -174,7 +174,9 @@ class importer {
       }
       co_await session_.loop.timers().sleep_for(short_pause);
     }
-    { const auto ended = std::move(turn); } // so that the next put of the session may begin
+    {
+      const auto ended = std::move(turn);
+    } // so that the next put of the session may begin
     keys_.erase(key);
     bytes_ -= key.size() + value.size();
     show();
@@ -255,8 +257,7 @@ int run_import(const invocation& in) {
                              .without_tab = in.has("format") ? format : format_of_name(in.argument(0)),
                              .has_title = in.has("title")};
   constexpr bool patient = true;
-  return run_client(
-      in, [&](command_context& s) { return import(&s, &file, options); }, patient);
+  return run_client(in, [&](command_context& s) { return import(&s, &file, options); }, patient);
 }
 
 } // namespace

@@ -218,7 +218,7 @@ json_dump::~json_dump() = default;
 
 bool json_dump::begins_with(std::string_view line) {
   static constexpr std::array beginnings{"[{", "[]", "{\"header\"", "{\"count\"", "{\"kvs\"", "{\"revision\""};
-  if (line.find('\t') != std::string_view::npos) return false; // a pair, whatever its key is
+  if (line.contains('\t')) return false; // a pair, whatever its key is
   std::string front(line.substr(0, 64));
   std::erase_if(front, [](char c) { return c == ' ' || c == '\r'; });
   return front == "[" || front == "{" ||

@@ -19,7 +19,7 @@ void append_single_value(std::string& out, spelling how, std::string_view value)
     return;
   }
   out += value;
-  if (is_utf8(value) && value.find('\0') == std::string_view::npos && !value.ends_with('\n')) out += '\n';
+  if (is_utf8(value) && !value.contains('\0') && !value.ends_with('\n')) out += '\n';
 }
 
 void append_line(std::string& out, spelling how, shown_part part, const kv::key_value_view& v) {

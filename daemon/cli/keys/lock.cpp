@@ -40,10 +40,10 @@ void note_signal(int number) {
 
 /// From now on SIGINT, SIGTERM and SIGHUP no longer end the process, but set asked_to_end().
 void heed_signals() {
-  struct sigaction how {};
+  struct sigaction how{};
   how.sa_handler = note_signal;
   for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &how, nullptr);
-  struct sigaction inherited {};
+  struct sigaction inherited{};
   ::sigaction(SIGHUP, nullptr, &inherited);
   if (inherited.sa_handler != SIG_IGN) ::sigaction(SIGHUP, &how, nullptr); // nohup ignores it
 }

@@ -42,7 +42,7 @@ std::optional<std::size_t> key_column(const std::vector<std::string>& row) {
 /// The format of a file with this first line, whose name suggests `named`. A file from export may have any name.
 pair_format format_with(std::string_view line, pair_format named) {
   if (named != pair_format::lines && (line.starts_with("{\"key") || parse_json_pair(line))) return pair_format::jsonl;
-  return line.find('\t') == std::string_view::npos ? named : pair_format::lines;
+  return !line.contains('\t') ? named : pair_format::lines;
 }
 
 bool has_separator(std::string_view text) {

@@ -55,8 +55,7 @@ class line_reader {
   /// Takes everything up to a blank or one of `stops`.
   std::string_view word(std::string_view stops) {
     std::size_t n = 0;
-    while (n < line_.size() && line_[n] != ' ' && line_[n] != '\t' && stops.find(line_[n]) == std::string_view::npos)
-      ++n;
+    while (n < line_.size() && line_[n] != ' ' && line_[n] != '\t' && !stops.contains(line_[n])) ++n;
     const std::string_view out = line_.substr(0, n);
     line_.remove_prefix(n);
     return out;
@@ -111,7 +110,7 @@ struct placed {
 /// Word processors and chats replace straight quotes by these.
 bool has_curly_quotes(std::string_view line) {
   for (const std::string_view quote : {"\xe2\x80\x9c", "\xe2\x80\x9d", "\xe2\x80\x98", "\xe2\x80\x99"})
-    if (line.find(quote) != std::string_view::npos) return true;
+    if (line.contains(quote)) return true;
   return false;
 }
 

@@ -52,7 +52,7 @@ int run_issue(const invocation& in, const ca_folder& ca) {
   if (!for_user && in.argument_count() < 2)
     return complain(usage("cert issue: NAME is missing: a member's name, or --user NAME"));
   const std::string name = for_user ? in.text("user") : in.argument(1);
-  if (for_user && name.find(':') != std::string::npos)
+  if (for_user && name.contains(':'))
     return complain(usage("cert issue --user NAME: give the name without a colon. A certificate has no password"));
   const std::uint64_t days = in.count("days", ca_folder::certificate_days);
   const auto made = for_user ? ca.issue_for_user(name, days) : ca.issue(name, in.all("host"), days);

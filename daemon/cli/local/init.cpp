@@ -66,7 +66,7 @@ std::string next_steps(const cluster_files& all, const std::optional<ca_folder>&
   } else {
     out = "Wrote and checked " + files + ". Copy each to its machine:\n";
     for (const member_file& f : all.files) {
-      const bool ipv6 = f.host.find(':') != std::string::npos;
+      const bool ipv6 = f.host.contains(':');
       const std::string there = " " + (ipv6 ? "[" + f.host + "]" : f.host) + ":/etc/quorumd/";
       out += "  scp " + f.path.string() + there + "quorumd.yaml\n";
       if (ca)

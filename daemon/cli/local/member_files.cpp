@@ -23,7 +23,7 @@ error wrong(const std::string& what) {
 /// `HOST`, `HOST:PORT`, or an IPv6 address with or without brackets. Members on this machine get different ports.
 boost::system::result<config::address, config::bad_address> peer_address(std::string_view text, std::size_t position) {
   const auto colons = std::count(text.begin(), text.end(), ':');
-  const bool has_port = text.find("]:") != std::string_view::npos || (colons == 1 && !text.ends_with(']'));
+  const bool has_port = text.contains("]:") || (colons == 1 && !text.ends_with(']'));
   if (has_port || text.empty()) return config::parse_address(text);
   std::string host(text);
   if (colons != 0 && !text.starts_with('[')) host = "[" + host + "]";
@@ -69,8 +69,7 @@ result<void> check_hosts(const std::vector<config::member>& members, bool one_ma
 std::string yaml(const std::string& text) {
   const bool plain =
       text.front() != '[' && !absl::EqualsIgnoreCase(text, "null") && std::all_of(text.begin(), text.end(), [](char c) {
-        return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-               std::string_view("/._:-").find(c) != std::string_view::npos;
+        return absl::ascii_isalnum(static_cast<unsigned char>(c)) || std::string_view("/._:-").contains(c);
       });
   if (plain) return text;
   std::string out = "\"";

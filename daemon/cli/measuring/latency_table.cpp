@@ -171,7 +171,7 @@ class node_table {
     std::vector<line> lines;
     double scale = 0;
     for (const auto& d : now_.distributions) {
-      if (d.name.empty() || std::find(names.begin(), names.end(), d.name) == names.end()) continue;
+      if (d.name.empty() || !std::ranges::contains(names, d.name)) continue;
       line l{.label = phrases::plain_line(d.of.empty() ? d.name : d.name + " " + d.of),
              .values = measured(now_, earlier_, d.name, d.of),
              .unit = d.unit};

@@ -66,7 +66,7 @@ void give_back() {
 
 /// Lets the signal have its default effect on the process.
 void obey(int which) {
-  struct sigaction plain {};
+  struct sigaction plain{};
   plain.sa_handler = SIG_DFL;
   ::sigaction(which, &plain, nullptr);
   sigset_t one;
@@ -82,7 +82,7 @@ void on_end(int which) {
 }
 
 void on_stop(int which) {
-  struct sigaction mine {};
+  struct sigaction mine{};
   ::sigaction(which, nullptr, &mine);
   give_back();
   obey(which); // returns when the process continues
@@ -105,7 +105,7 @@ screen::screen() {
   has_saved_mode = ::isatty(STDIN_FILENO) == 1 && ::tcgetattr(STDIN_FILENO, &saved_mode) == 0;
   std::size_t at = 0;
   const auto handle = [&](int which, void (*f)(int)) {
-    struct sigaction a {};
+    struct sigaction a{};
     a.sa_handler = f;
     a.sa_flags = SA_RESTART;
     sigfillset(&a.sa_mask);

@@ -172,7 +172,7 @@ std::vector<std::string> keyspace_frame(const keyspace_sight& now, const keyspac
       {"KEYSPACE", "WRITES/S", "REQUESTS/S", "KEYS", "SIZE", "QUOTA", "WATCHES"}};
   for (const client::keyspace_row& row : now.rows) {
     const auto before = std::ranges::find(earlier.rows, row.id, &client::keyspace_row::id);
-    const auto rate = [&](std::uint64_t client::keyspace_row::*counter) -> std::string {
+    const auto rate = [&](std::uint64_t client::keyspace_row::* counter) -> std::string {
       if (before == earlier.rows.end() || now.boot != earlier.boot || seconds <= 0) return "-";
       const std::uint64_t old = (*before).*counter;
       return old > row.*counter ? "-" : short_number(static_cast<double>(row.*counter - old) / seconds);

@@ -14,9 +14,8 @@ void demand(bool holds, const std::string& otherwise) {
 }
 
 std::shared_ptr<const tls::live_context> tls_of(const v1::options& o) {
-  if (o.endpoints.find("https://") == std::string::npos && (o.ca_file + o.cert_file + o.key_file).empty())
-    return nullptr;
-  demand(o.endpoints.find("http://") == std::string::npos, "an endpoint is http://, but other options ask for TLS");
+  if (!o.endpoints.contains("https://") && (o.ca_file + o.cert_file + o.key_file).empty()) return nullptr;
+  demand(!o.endpoints.contains("http://"), "an endpoint is http://, but other options ask for TLS");
   demand(o.cert_file.empty() == o.key_file.empty(), "cert_file and key_file belong together");
   tls::context_options files;
   files.authorities = o.ca_file;

@@ -12,7 +12,7 @@ namespace {
 constexpr auto after_start = std::chrono::seconds(1); // until the members are connected
 
 bool contains(const std::vector<std::string>& names, const std::string& name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
+  return std::ranges::contains(names, name);
 }
 
 } // namespace

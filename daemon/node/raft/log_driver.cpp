@@ -18,7 +18,7 @@ void withhold(group_id group, std::vector<raft::outgoing>& messages, const std::
   if (witnesses.empty()) return;
   for (raft::outgoing& o : messages) {
     auto* append = std::get_if<raft::append_request>(&o.message);
-    if (append == nullptr || std::find(witnesses.begin(), witnesses.end(), o.to) == witnesses.end()) continue;
+    if (append == nullptr || !std::ranges::contains(witnesses, o.to)) continue;
     for (entry& e : append->entries)
       if (e.kind() == entry_kind::command) e = without_command(group, e);
   }

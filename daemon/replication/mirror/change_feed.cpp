@@ -23,8 +23,7 @@ bool change_feed::next(pb::WatchResponse& r, coro::duration timeout) {
     return false;
   }
   if (!r.ParseFromString(*message)) throw failure(source_.cluster().name() + ": its events are not etcd's");
-  if (r.cancel_reason().find("permission denied") != std::string::npos)
-    (void)source_.count(0); // fails unless the token was old
+  if (r.cancel_reason().contains("permission denied")) (void)source_.count(0); // fails unless the token was old
   if (r.canceled()) throw start_over{.lacks_history = r.compact_revision() != 0};
   if (r.events().empty()) return true;
   source_.cluster().check({}, r.header());

@@ -19,7 +19,7 @@ std::unique_ptr<grpc_line> remote::open_stream(const char* method, const Message
 
 std::vector<grpc_reply> remote::exchange(const char* method, std::vector<std::string> bodies) {
   auto replies = line_->exchange(std::string("/etcdserverpb.") + method, std::move(bodies), token_, patience_);
-  if (std::find(replies.begin(), replies.end(), std::nullopt) != replies.end())
+  if (!std::ranges::all_of(replies, &std::optional<grpc_reply>::has_value))
     patience_ = std::min(patience_ + side_.timeout / 2, 12 * side_.timeout); // the server may need that long
   std::vector<grpc_reply> all;
   for (auto& r : replies)

@@ -222,7 +222,7 @@ replica::round replica::commit_round(std::span<const delta> steps, bool is_in_or
     if (answer.header().revision() <= revision_) continue;
     last_of_others_ = revision_ = answer.header().revision();
     take_mark(answer.responses(1).response_range());
-    if (mark_ && std::find(writes.begin(), writes.end(), mark_->write) != writes.end()) own_write_ = mark_->write;
+    if (mark_ && std::ranges::contains(writes, mark_->write)) own_write_ = mark_->write;
   }
   const auto last = std::find(writes.begin(), writes.end(), own_write_);
   if (last == writes.end() || !is_own()) throw start_over{};

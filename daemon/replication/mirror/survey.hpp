@@ -30,8 +30,7 @@ struct survey {
   std::vector<leased_key> leased;
 
   /// Calls `pulse` for each key.
-  [[nodiscard]] static survey of(
-      pair_walk pairs, const std::function<void()>& pulse = [] {});
+  [[nodiscard]] static survey of(pair_walk pairs, const std::function<void()>& pulse = [] {});
 
   /// How many of the first leased keys can stay, if the target creates the others again in their order.
   [[nodiscard]] std::size_t well_ordered() const;

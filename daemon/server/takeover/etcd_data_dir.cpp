@@ -57,7 +57,7 @@ bool looks_copied(const std::string& folder) {
   std::set<std::pair<moment, moment>> lives; // the creation and the last write of each file
   std::error_code error;
   for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
-    struct statx s {};
+    struct statx s{};
     if (::statx(AT_FDCWD, at->path().c_str(), 0, STATX_BTIME | STATX_MTIME, &s) != 0 || (s.stx_mask & STATX_BTIME) == 0)
       return false;
     lives.emplace(moment(s.stx_btime.tv_sec, s.stx_btime.tv_nsec), moment(s.stx_mtime.tv_sec, s.stx_mtime.tv_nsec));
@@ -72,7 +72,7 @@ bool looks_copied(const std::string& folder) {
 
 /// Whether a file of the log was written after `other` came to its place.
 bool was_written_after(const std::string& log, const std::string& other) {
-  struct stat came {};
+  struct stat came{};
   if (::stat(other.c_str(), &came) != 0) return false;
   std::error_code error;
   for (std::filesystem::directory_iterator at(log, error), end; !error && at != end; at.increment(error))

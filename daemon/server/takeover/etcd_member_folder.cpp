@@ -25,7 +25,7 @@ constexpr std::size_t pairing_bytes_max = 4096;
 
 /// A move within a volume keeps the time at which a file was created, and no copy does. 0 if the volume has none.
 std::string birth_of(const std::string& path) {
-  struct statx s {};
+  struct statx s{};
   if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &s) != 0 || (s.stx_mask & STATX_BTIME) == 0) return "0";
   return std::to_string(s.stx_btime.tv_sec) + '+' + std::to_string(s.stx_btime.tv_nsec);
 }
@@ -35,7 +35,7 @@ constexpr const char* placeholder_fingerprint = "placeholder";
 
 /// 0 if it is unknown.
 std::int64_t modified_ns(const std::string& path) {
-  struct stat s {};
+  struct stat s{};
   return ::stat(path.c_str(), &s) == 0 ? s.st_mtim.tv_sec * ns_per_second + s.st_mtim.tv_nsec : 0;
 }
 

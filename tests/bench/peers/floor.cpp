@@ -141,9 +141,8 @@ class servers {
   servers(const std::string& folder, std::size_t value_bytes) {
     const std::array<tcp_pair, 2> followers;
     for (const tcp_pair& link : followers) processes_.spawn([&] { follow(log_file(folder), link.server); });
-    processes_.spawn([&] {
-      lead(log_file(folder), client_.server, {followers[0].caller, followers[1].caller}, value_bytes);
-    });
+    processes_.spawn(
+        [&] { lead(log_file(folder), client_.server, {followers[0].caller, followers[1].caller}, value_bytes); });
     receive_total(leader()); // ready
   }
 

@@ -24,7 +24,7 @@ class log_file {
     std::string path = folder + "/floor.XXXXXX";
     fd_ = ::mkstemp(path.data());
     if (fd_ < 0) fail_with_errno("cannot create a file in " + folder);
-    struct statfs volume {};
+    struct statfs volume{};
     if (::fstatfs(fd_, &volume) == 0 && (volume.f_type == EXT4_SUPER_MAGIC || volume.f_type == XFS_SUPER_MAGIC))
       direct_fd_ = ::open(path.c_str(), O_WRONLY | O_DIRECT | O_DSYNC);
     ::unlink(path.c_str());

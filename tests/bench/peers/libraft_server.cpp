@@ -284,7 +284,7 @@ class member {
   raft_uv_transport transport_{};
   raft_io io_{};
   raft_fsm fsm_{};
-  struct raft raft_ {};
+  struct raft raft_{};
   uv_prepare_t end_of_turn_{};
   store store_;
   std::vector<raft_buffer> unproposed_; ///< the entries of the newest puts in `waiting_`

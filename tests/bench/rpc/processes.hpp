@@ -28,7 +28,7 @@ struct cost {
   usage client;
   usage server;
 
-  [[nodiscard]] double both(double usage::*counter) const { return client.*counter + server.*counter; }
+  [[nodiscard]] double both(double usage::* counter) const { return client.*counter + server.*counter; }
 };
 
 /// The server's process. Its main thread only reports the usage, and other threads serve the sockets.

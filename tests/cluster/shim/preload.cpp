@@ -66,7 +66,7 @@ class moment {
     must(static_cast<bool>(in >> what_ >> part_ >> left_), "understand POWER_SHIM_MOMENT");
   }
   void pass(std::string_view what, std::string_view path) {
-    if (left_ == 0 || what != what_ || path.find(part_) == std::string_view::npos) return;
+    if (left_ == 0 || what != what_ || !path.contains(part_)) return;
     if (::access(armed_by_.c_str(), F_OK) != 0 || --left_ != 0) return;
     ::kill(::getpid(), SIGKILL);
     for (;;) ::pause();
@@ -136,7 +136,7 @@ class journal {
 
   /// Called before up to `length` bytes from the offset on are changed.
   void note_contents(int fd, std::uint64_t offset, std::uint64_t length) {
-    struct stat s {};
+    struct stat s{};
     must(::fstat(fd, &s) == 0, "fstat");
     record r;
     r.what = change::contents;
@@ -210,7 +210,7 @@ class journal {
 
   /// The number of the file at the path, which is also the name of its link; 0 if there is no file.
   std::uint64_t number_of(const char* path) {
-    struct stat s {};
+    struct stat s{};
     if (::stat(path, &s) != 0) return 0;
     const auto [it, fresh] = numbers_.emplace(s.st_ino, numbers_.size() + 1);
     if (fresh) must(::link(path, link_of(it->second).c_str()) == 0, "link");

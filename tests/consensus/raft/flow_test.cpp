@@ -399,12 +399,12 @@ TEST_CASE("case 83: other impossible states are named") {
     return validate(s).value_or("");
   };
   CHECK(broken([](initial_state&) {}) == "");
-  CHECK(broken([](initial_state& s) { s.start.members.voters.clear(); }).find("no voters") != std::string::npos);
-  CHECK(broken([](initial_state& s) { s.start.members.voters = {id(2), id(2)}; }).find("sorted") != std::string::npos);
-  CHECK(broken([](initial_state& s) { s.hard.term = term(1); }).find("stored term is 1") != std::string::npos);
-  CHECK(broken([](initial_state& s) { s.applied = log_index(4); }).find("state machine holds") != std::string::npos);
-  CHECK(broken([](initial_state& s) { s.runs[1].term = term(1); }).find("term falls") != std::string::npos);
-  CHECK(broken([](initial_state& s) { s.runs[0].first = log_index(2); }).find("first entry") != std::string::npos);
-  CHECK(broken([](initial_state& s) { s.runs.clear(); }).find("no terms") != std::string::npos);
-  CHECK(broken([](initial_state& s) { s.last = log_index(2); }).find("before its last term") != std::string::npos);
+  CHECK(broken([](initial_state& s) { s.start.members.voters.clear(); }).contains("no voters"));
+  CHECK(broken([](initial_state& s) { s.start.members.voters = {id(2), id(2)}; }).contains("sorted"));
+  CHECK(broken([](initial_state& s) { s.hard.term = term(1); }).contains("stored term is 1"));
+  CHECK(broken([](initial_state& s) { s.applied = log_index(4); }).contains("state machine holds"));
+  CHECK(broken([](initial_state& s) { s.runs[1].term = term(1); }).contains("term falls"));
+  CHECK(broken([](initial_state& s) { s.runs[0].first = log_index(2); }).contains("first entry"));
+  CHECK(broken([](initial_state& s) { s.runs.clear(); }).contains("no terms"));
+  CHECK(broken([](initial_state& s) { s.last = log_index(2); }).contains("before its last term"));
 }

@@ -411,8 +411,7 @@ void cluster::compact(std::uint64_t i, std::uint64_t trailing) {
 
 std::function<bool(const envelope&)> no_appends_to(std::vector<std::uint64_t> nodes) {
   return [nodes = std::move(nodes)](const envelope& e) {
-    return std::holds_alternative<append_request>(e.message) &&
-           std::find(nodes.begin(), nodes.end(), e.to.value()) != nodes.end();
+    return std::holds_alternative<append_request>(e.message) && std::ranges::contains(nodes, e.to.value());
   };
 }
 

@@ -452,8 +452,7 @@ TEST_CASE("the error names changes of members that are not in the log") {
   };
   const std::vector<std::byte> good = encode_configuration(these({1, 2}), {});
   CHECK(with(entry::make(group_id(1), term(1), log_index(2), entry_kind::members, good)) == "");
-  CHECK(with(entry::make(group_id(1), term(1), log_index(3), entry_kind::members, good)).find("outside of the log") !=
-        std::string::npos);
-  CHECK(with(entry::make(group_id(1), term(1), log_index(2), entry_kind::members, {})).find("cannot be read") !=
-        std::string::npos);
+  CHECK(
+      with(entry::make(group_id(1), term(1), log_index(3), entry_kind::members, good)).contains("outside of the log"));
+  CHECK(with(entry::make(group_id(1), term(1), log_index(2), entry_kind::members, {})).contains("cannot be read"));
 }

@@ -172,8 +172,7 @@ std::string transcript::run(std::string_view page) {
     if (!cluster_->seen.broken().empty()) tell("BROKEN: " + cluster_->seen.broken());
     return std::exchange(told_, {});
   };
-  return testing::run_page(
-      page, [this](const auto& words) { obey(words); }, take_results);
+  return testing::run_page(page, [this](const auto& words) { obey(words); }, take_results);
 }
 
 } // namespace quorumd::raft::test

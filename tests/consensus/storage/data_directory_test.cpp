@@ -81,13 +81,13 @@ TEST_CASE("the directory of another cluster or node is refused by name") {
   auto d = data_directory::open(disk, "/data", other, random);
   REQUIRE(d.has_error());
   CHECK(d.error().code == error_code::foreign);
-  CHECK(d.error().message().find("'n1'") != std::string::npos);
-  CHECK(d.error().message().find("'n2'") != std::string::npos);
+  CHECK(d.error().message().contains("'n1'"));
+  CHECK(d.error().message().contains("'n2'"));
   other = node_one();
   other.cluster = cluster_id(0xdef);
   d = data_directory::open(disk, "/data", other, random);
   REQUIRE(d.has_error());
-  CHECK(d.error().message().find("0000000000000abc") != std::string::npos);
+  CHECK(d.error().message().contains("0000000000000abc"));
 }
 
 // The node does not take over a user's home directory. If the identity is lost, it draws no new one for existing data.
@@ -98,7 +98,7 @@ TEST_CASE("a directory that holds something else is refused") {
   const auto d = data_directory::open(disk, "/data", node_one(), random);
   REQUIRE(d.has_error());
   CHECK(d.error().code == error_code::foreign);
-  CHECK(d.error().message().find("'wal'") != std::string::npos);
+  CHECK(d.error().message().contains("'wal'"));
 }
 
 TEST_CASE("a new directory may hold the member's admin socket, and nothing that only looks like one") {
@@ -181,8 +181,8 @@ TEST_CASE("a member whose log was removed is refused, unless the log has never b
   const auto refused = open_all(disk);
   REQUIRE(refused.has_error());
   CHECK(refused.error().code == error_code::corrupt);
-  CHECK(refused.error().message().find("/data/wal") != std::string::npos);
-  CHECK(refused.error().message().find("treat this member as lost") != std::string::npos);
+  CHECK(refused.error().message().contains("/data/wal"));
+  CHECK(refused.error().message().contains("treat this member as lost"));
 }
 
 // Two daemons would destroy the directory.
@@ -197,7 +197,7 @@ TEST_CASE("a second daemon on the directory is refused, with the first one's pid
     const auto second = data_directory::open(fs, path, node_one(), random);
     REQUIRE(second.has_error());
     CHECK(second.error().code == error_code::locked);
-    CHECK(second.error().message().find("pid " + std::to_string(::getpid())) != std::string::npos);
+    CHECK(second.error().message().contains("pid " + std::to_string(::getpid())));
   }
   CHECK(data_directory::open(fs, path, node_one(), random).has_value());
 }
@@ -258,7 +258,7 @@ TEST_CASE("files that root creates in a user's directory belong to that user") {
   REQUIRE(::chown(dir.path().c_str(), user, user) == 0);
   posix_files fs(posix_files::owner::directory);
   const auto owner_of = [&](const std::string& name) {
-    struct stat s {};
+    struct stat s{};
     REQUIRE(::stat((dir.path() + name).c_str(), &s) == 0);
     CHECK(s.st_uid == s.st_gid);
     return s.st_uid;

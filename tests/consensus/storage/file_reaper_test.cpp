@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 constexpr auto large = static_cast<off_t>(2 * file_reaper::large_bytes);
 
 off_t size_of(int fd) {
-  struct stat s {};
+  struct stat s{};
   REQUIRE(::fstat(fd, &s) == 0);
   return s.st_size;
 }

@@ -39,7 +39,7 @@ TEST_CASE("inspection lists a log and names damage without changing anything") {
   };
   const auto has = [&](inspected_kind k, const std::string& part) {
     return std::any_of(seen.begin(), seen.end(),
-                       [&](const inspected& i) { return i.kind == k && i.text.find(part) != std::string::npos; });
+                       [&](const inspected& i) { return i.kind == k && i.text.contains(part); });
   };
   REQUIRE(inspect(wal_directory).has_value());
   CHECK(has(inspected_kind::segment, "segment 1 "));
@@ -91,7 +91,9 @@ TEST_CASE("inspection reports a damaged segment header like a start") {
 // The log is also found from the data directory. A missing log is an error.
 TEST_CASE("inspection of a directory without a log") {
   memory_files disk;
-  { auto log = start_wal(disk, 1); }
+  {
+    auto log = start_wal(disk, 1);
+  }
   std::size_t seen = 0;
   const auto inspect = [&](const std::string& path) {
     seen = 0;

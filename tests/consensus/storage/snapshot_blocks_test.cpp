@@ -157,7 +157,7 @@ TEST_CASE("a missing or damaged block is corrupt") {
   const auto damaged = s->read(all[1].head, block);
   REQUIRE(damaged.has_error());
   CHECK(damaged.error().code == error_code::corrupt);
-  CHECK(damaged.error().message().find(path) != std::string::npos);
+  CHECK(damaged.error().message().contains(path));
 }
 
 TEST_CASE("the number of blocks is limited to that of a message, and they are found in small steps") {

@@ -536,7 +536,7 @@ TEST_CASE("inspection lists a snapshot's blocks and names damage") {
   std::vector<inspected> seen;
   REQUIRE(inspect_snapshot(disk, f->path, [&](const inspected& i) { seen.push_back(i); }).has_value());
   REQUIRE(seen.size() == 5);
-  CHECK(seen.front().text.find("index 10 term 3") != std::string::npos);
+  CHECK(seen.front().text.contains("index 10 term 3"));
   CHECK(seen.back().text == "whole: 3 blocks");
   disk.flip(f->path, f->bytes - 60);
   seen.clear();

@@ -75,7 +75,9 @@ log_index last_of(memory_files& disk, wal_options o = small_options()) {
 // Raft case 83: the last write is truncated in every possible way, and no earlier write is lost.
 TEST_CASE("case 83: an incomplete end is cut off, for any subset of the last batch's sectors") {
   memory_files whole;
-  { fill(*start_wal(whole, 1), 1, 2, 3000); }
+  {
+    fill(*start_wal(whole, 1), 1, 2, 3000);
+  }
   const std::vector<std::uint64_t> at = batches_of(whole, 1);
   REQUIRE(at.size() == 4); // the offsets of the opening and of two batches, and the end
   const std::uint64_t begin = at[2];
@@ -126,7 +128,7 @@ TEST_CASE("case 83: damage in the middle is refused at every sector, and the end
       CHECK(e->code == error_code::corrupt);
       CHECK(e->path.find("/data/wal") == 0);
       CHECK(e->offset.has_value());
-      CHECK(e->message().find("treat this member as lost") != std::string::npos);
+      CHECK(e->message().contains("treat this member as lost"));
       if (sequence == 1 && offset >= block_bytes) {
         CHECK(e->path == segment_path(1));
         CHECK(e->group == g1);
@@ -239,7 +241,9 @@ TEST_CASE("a segment's id tells nothing about the third one after it") {
 // the log does not mention them.
 TEST_CASE("a missing segment is refused, also one of the newest") {
   memory_files whole;
-  { fill(*start_wal(whole, 1), 1, 12, 1000); }
+  {
+    fill(*start_wal(whole, 1), 1, 12, 1000);
+  }
   const std::vector<std::string> segments = segments_of(whole);
   REQUIRE(segments.size() > 4);
   for (std::size_t from = 0; from < segments.size(); ++from)
@@ -250,30 +254,34 @@ TEST_CASE("a missing segment is refused, also one of the newest") {
       INFO("without segments " << from << " to " << to);
       REQUIRE(e.has_value());
       CHECK(e->code == error_code::corrupt);
-      CHECK(e->message().find("missing") != std::string::npos);
-      CHECK(e->message().find("treat this member as lost") != std::string::npos);
+      CHECK(e->message().contains("missing"));
+      CHECK(e->message().contains("treat this member as lost"));
     }
 }
 
 TEST_CASE("an emptied segment is refused before the next one is ready") {
   memory_files disk;
-  { fill(*start_wal(disk, 1), 1, 4, 1000); }
+  {
+    fill(*start_wal(disk, 1), 1, 4, 1000);
+  }
   REQUIRE(log_extent(disk, wal_directory).set(2).has_value());
   disk.set_contents(segment_path(2), {});
   const std::optional<error> e = open_error(disk);
   REQUIRE(e.has_value());
   CHECK(e->path == segment_path(2));
-  CHECK(e->message().find("empty") != std::string::npos);
+  CHECK(e->message().contains("empty"));
 }
 
 TEST_CASE("the error for the only segment names damage as a cause") {
   memory_files disk;
-  { fill(*start_wal(disk, 1), 1, 2); }
+  {
+    fill(*start_wal(disk, 1), 1, 2);
+  }
   disk.flip(segment_path(1), 0);
   disk.flip(segment_path(1), block_bytes);
   const std::optional<error> e = open_error(disk);
   REQUIRE(e.has_value());
-  CHECK(e->message().find("is damaged") != std::string::npos);
+  CHECK(e->message().contains("is damaged"));
 }
 
 TEST_CASE("a damaged first batch is named if the log has freed segments after writing it") {
@@ -295,15 +303,17 @@ TEST_CASE("a damaged first batch is named if the log has freed segments after wr
     const std::optional<error> e = open_error(disk, small_options(), snapshots);
     REQUIRE(e.has_value());
     INFO(e->message());
-    CHECK(e->message().find("the first batch") != std::string::npos);
-    CHECK(e->message().find("freed") != std::string::npos);
+    CHECK(e->message().contains("the first batch"));
+    CHECK(e->message().contains("freed"));
   }
 }
 
 // Starts remove segments themselves, and so do interrupted starts.
 TEST_CASE("a start never reports segments that starts have removed") {
   memory_files whole;
-  { fill(*start_wal(whole, 1), 1, 12, 1000); }
+  {
+    fill(*start_wal(whole, 1), 1, 12, 1000);
+  }
   for (const std::size_t segment_blocks : {4, 8}) { // after a change of the size, the prepared segments are dropped
     wal_options o = small_options();
     o.segment_bytes = segment_blocks * block_bytes;
@@ -436,14 +446,16 @@ TEST_CASE("case 83: a commit beyond the last entry refuses to start with a diagn
   CHECK(e->code == error_code::corrupt);
   CHECK(e->group == g1);
   CHECK(e->index == log_index(3));
-  CHECK(e->message().find("9 is known to be committed") != std::string::npos);
+  CHECK(e->message().contains("9 is known to be committed"));
 }
 
 // Another version of quorumd wrote the files: a newer one, or one whose commands had no envelope.
 TEST_CASE("the error for a segment of another format version names the version") {
   for (const std::uint32_t other : {wal_format_version - 1, wal_format_version + 1}) {
     memory_files disk;
-    { fill(*start_wal(disk, 1), 1, 2); }
+    {
+      fill(*start_wal(disk, 1), 1, 2);
+    }
     std::vector<std::byte> bytes = disk.contents(segment_path(1));
     const segment_header h = parse_segment_header(bytes).header;
     std::vector<std::byte> block(block_bytes); // with a correct checksum
@@ -453,7 +465,7 @@ TEST_CASE("the error for a segment of another format version names the version")
     const std::optional<error> e = open_error(disk);
     REQUIRE(e.has_value());
     CHECK(e->code == error_code::version);
-    CHECK(e->message().find("format version " + std::to_string(other)) != std::string::npos);
+    CHECK(e->message().contains("format version " + std::to_string(other)));
   }
 }
 
@@ -487,10 +499,14 @@ TEST_CASE("the last batch is durable in a new segment once the log is open") {
 // batches that follow prove the loss.
 TEST_CASE("a batch that a start cut off does not reappear and hide a damaged header") {
   memory_files disk;
-  { fill(*start_wal(disk, 1), 1, 2); }
+  {
+    fill(*start_wal(disk, 1), 1, 2);
+  }
   const std::vector<std::byte> uncut = disk.contents(segment_path(1));
   const std::uint64_t cut = batches_of(disk, 1).at(2);
-  { fill(*start_wal(disk, 2), 3, 3); }
+  {
+    fill(*start_wal(disk, 2), 3, 3);
+  }
   disk.crash(3, memory_files::loss::everything);
   CHECK(disk.contents(segment_path(1)).size() == cut);
   for (const bool durable : {true, false}) {
@@ -510,7 +526,9 @@ TEST_CASE("a batch that a start cut off does not reappear and hide a damaged hea
 // The supervisor needs to know that the process is alive.
 TEST_CASE("recovery reports its progress") {
   memory_files disk;
-  { fill(*start_wal(disk, 1), 1, 20, 900); }
+  {
+    fill(*start_wal(disk, 1), 1, 20, 900);
+  }
   std::uint64_t calls = 0;
   std::uint64_t before = 0;
   counting_entropy random(4);
@@ -528,7 +546,9 @@ TEST_CASE("recovery reports its progress") {
 // Raft case 62: a crash after the snapshot was published, and before the log recorded it.
 TEST_CASE("case 62: the log is aligned with a newer snapshot when it opens") {
   memory_files whole;
-  { fill(*start_wal(whole, 1), 1, 5); }
+  {
+    fill(*start_wal(whole, 1), 1, 5);
+  }
   const configuration members{{node_id(1), node_id(2), node_id(3)}, {}, {}};
   const auto recovered = [&](memory_files& disk, const snapshot_mark& mark) {
     const std::vector<group_snapshot> snapshots{{g1, mark}};

@@ -163,7 +163,7 @@ TEST_CASE("the error for a payload that cannot be repaired names the entry") {
     CHECK(e.offset == begin + payload_at - entry_header_bytes);
     CHECK(e.group == g1);
     CHECK(e.index == log_index(4));
-    CHECK(e.message().find("treat this member as lost") != std::string::npos);
+    CHECK(e.message().contains("treat this member as lost"));
   };
   check(*open_error(*disk));
   const auto nobody = [](std::span<const lost_entry>, const error&) -> result<void> {
@@ -172,7 +172,7 @@ TEST_CASE("the error for a payload that cannot be repaired names the entry") {
   const auto refused = open_with(*disk, nobody);
   REQUIRE(refused.has_error());
   check(refused.error());
-  CHECK(refused.error().message().find("nobody is there") != std::string::npos);
+  CHECK(refused.error().message().contains("nobody is there"));
   // Entries of another term, or with another payload of the same length, are rejected.
   const auto liar = [&](std::span<const lost_entry> lost, const error&) -> result<void> {
     REQUIRE(lost.size() == 1);
@@ -201,7 +201,9 @@ TEST_CASE("a crash during the repair loses nothing") {
       return op.changes() && op.number >= at ? memory_files::fault::freeze : memory_files::fault::none;
     });
     other_member first{*whole, *disk};
-    { const auto opened = open_with(*disk, first.repair()); }
+    {
+      const auto opened = open_with(*disk, first.repair());
+    }
     disk->set_hook({});
     disk->crash(at);
     INFO("crash before operation " << at);

@@ -449,7 +449,7 @@ TEST_CASE("a failed write or sync is reported once, acknowledges nothing and is 
     CHECK(log->done.persisted[g1] == raft::write_number(1));
     REQUIRE(log->done.failures.size() == 1);
     CHECK(log->done.failures[0].code == error_code::io);
-    CHECK(log->done.failures[0].path.find(".log") != std::string::npos);
+    CHECK(log->done.failures[0].path.contains(".log"));
     CHECK((*log)->failed());
   }
 }
@@ -473,7 +473,9 @@ TEST_CASE("the end of a log whose sync failed is written and synced again at the
   }
   disk.set_hook({});
   // The daemon restarts and reads entry 2 from the cache. Then the machine crashes.
-  { CHECK((*start_wal(disk, 2))->recovered().front().last == log_index(2)); }
+  {
+    CHECK((*start_wal(disk, 2))->recovered().front().last == log_index(2));
+  }
   disk.crash(1, memory_files::loss::everything);
   auto log = start_wal(disk, 3);
   CHECK((*log)->recovered().front().last == log_index(2));

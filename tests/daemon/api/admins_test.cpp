@@ -33,6 +33,6 @@ TEST_CASE("an unknown name in admin.users or admin.groups is reported") {
   admins a;
   const auto unknown = a.add({"no-such-user-here"}, {"no-such-group-here"});
   REQUIRE(unknown.size() == 2);
-  CHECK(unknown[0].find("no-such-user-here") != std::string::npos);
-  CHECK(unknown[1].find("no-such-group-here") != std::string::npos);
+  CHECK(unknown[0].contains("no-such-user-here"));
+  CHECK(unknown[1].contains("no-such-group-here"));
 }

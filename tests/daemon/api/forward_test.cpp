@@ -127,5 +127,5 @@ TEST_CASE("a leader that calls a valid command invalid is named as the member to
   const auto r = c.receive(10s);
   REQUIRE(r.has_value());
   REQUIRE(code_of(*r) == request_errc::refused);
-  CHECK(std::get<client::client_error>(r->body).text.find("n2 runs a version that does not know") != std::string::npos);
+  CHECK(std::get<client::client_error>(r->body).text.contains("n2 runs a version that does not know"));
 }

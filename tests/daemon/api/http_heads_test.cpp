@@ -84,7 +84,7 @@ TEST_CASE("http: a target may be a whole address, as proxies send it") {
       all_said(rig, line_of("POST", "http://x/v3/kv/put") +
                         "Connection: close\r\nContent-Length: " + std::to_string(put.size()) + "\r\n\r\n" + put);
   CHECK(said.starts_with("HTTP/1.1 200 "));
-  CHECK(said.find("\"revision\"") != std::string::npos);
+  CHECK(said.contains("\"revision\""));
 
   // If the target has a host, it replaces the Host header.
   const api::web_rules rules{.origins = {}, .hosts = {"x", "db.example"}};
@@ -101,6 +101,6 @@ TEST_CASE("http: without a leader health is answered at once") {
     const std::string said = answer_to(alone, "GET", target);
     CHECK(std::chrono::steady_clock::now() - began < 1s);
     CHECK_MESSAGE(said.starts_with("HTTP/1.1 503 "), said);
-    CHECK_MESSAGE(said.find("RAFT NO LEADER") != std::string::npos, said);
+    CHECK_MESSAGE(said.contains("RAFT NO LEADER"), said);
   }
 }

@@ -37,7 +37,7 @@ std::string get(const node_rig& rig, const std::string& target) {
 }
 
 bool has(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 /// Takes no profiles. The test decides when one is complete.

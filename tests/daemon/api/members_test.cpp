@@ -24,7 +24,7 @@ struct members_answer {
       , code(r.has_error() ? r.error().code() : wire::request_errc::none) {
     if (r.has_value()) members = std::get<client::members_reply>(r->reply.body);
   }
-  [[nodiscard]] bool says(const std::string& text) const { return error.find(text) != std::string::npos; }
+  [[nodiscard]] bool says(const std::string& text) const { return error.contains(text); }
   std::string error;
   wire::request_errc code;
   client::members_reply members;

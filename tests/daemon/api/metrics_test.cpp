@@ -75,5 +75,5 @@ TEST_CASE("few reports of measurements are made at a time") {
 TEST_CASE("a member's name stays inside its label for Prometheus") {
   client::metrics_reply m;
   m.readings.push_back({.name = "peer.connected", .of = "a\"\r\n\xff:1", .value = 1});
-  CHECK(api::prometheus_text(m).find(R"({of="a\"\\x0d\\x0a\\xff:1"} 1)") != std::string::npos);
+  CHECK(api::prometheus_text(m).contains(R"({of="a\"\\x0d\\x0a\\xff:1"} 1)"));
 }

@@ -119,7 +119,7 @@ TEST_CASE("rights: every native request, at each level of the admin socket") {
   for (const auto level : {kv::admin_level::read, kv::admin_level::operate, kv::admin_level::all}) {
     const node_rig rig(with(1, {.own = node::of_the_member(), .admin = level}));
     for (const native_row& row : native_rows())
-      CHECK((native_error(rig, "", row.body).find("needs the level") != std::string::npos) == (level < row.level));
+      CHECK((native_error(rig, "", row.body).contains("needs the level")) == (level < row.level));
   }
 }
 

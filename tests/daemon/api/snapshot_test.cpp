@@ -29,7 +29,7 @@ struct snapshot_answer {
     total = s.total;
     bytes = s.bytes;
   }
-  [[nodiscard]] bool says(const std::string& text) const { return error.find(text) != std::string::npos; }
+  [[nodiscard]] bool says(const std::string& text) const { return error.contains(text); }
   std::string error;
   std::uint64_t handle = 0;
   log_index index;

@@ -180,7 +180,7 @@ class failures final : public node::observer {
   }
   [[nodiscard]] bool seen(const std::string& text) {
     const std::lock_guard lock(mutex_);
-    return seen_.find(text) != std::string::npos;
+    return seen_.contains(text);
   }
 
  private:
@@ -269,7 +269,7 @@ TEST_CASE("a damaged compressed chunk is refused, and the log names its sender")
     return n2.end_of(1).has_value();
   }));
   CHECK(n2.end_of(1)->status == wire::snapshot_status::refused);
-  CHECK(n2.end_of(1)->text.find("a snapshot's chunk cannot be unpacked") != std::string::npos);
+  CHECK(n2.end_of(1)->text.contains("a snapshot's chunk cannot be unpacked"));
   CHECK(log.seen("receiving from n2: corrupt (offset 0): a snapshot's chunk cannot be unpacked"));
 
   for (std::size_t offset = 0; offset < file.bytes.size(); offset += 65536) n2.send(file.chunk(2, offset));

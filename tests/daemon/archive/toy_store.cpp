@@ -64,7 +64,7 @@ result<answer> toy_store::perform(const act::prune& a) {
 
 void toy_store::lose(const std::string& part) {
   const auto found = std::find_if(objects_.rbegin(), objects_.rend(), [&](const auto& object) {
-    return object.first.first == histories_.back() && object.first.second.find(part) != std::string::npos;
+    return object.first.first == histories_.back() && object.first.second.contains(part);
   });
   if (found == objects_.rend()) throw std::runtime_error("no name has '" + part + "'");
   objects_.erase(std::prev(found.base()));

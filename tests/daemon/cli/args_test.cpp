@@ -76,7 +76,7 @@ TEST_CASE("an empty value is refused where it would choose another place or pers
                                            {"cert", "ca", "--dir", ""},
                                            {"cert", "issue", "a", "--user", ""},
                                            {"init", "n1=a", "--tls", "--dir", ""}})
-    CHECK(mistake(w).find(" is empty") != std::string::npos);
+    CHECK(mistake(w).contains(" is empty"));
   CHECK(mistake({"get", "k", "--cacert", "", "--user", ""}) == "no mistake");
 }
 
@@ -124,7 +124,7 @@ TEST_CASE("mistakes") {
   }
   CHECK(find_command(all_commands(), "exprot").error().message() ==
         "'exprot' is not a subcommand, did you mean 'export'? (see 'quorumd help')");
-  CHECK(mistake({"put", "k", "-5"}).find("If it is an argument, write '--' before it") != std::string::npos);
+  CHECK(mistake({"put", "k", "-5"}).contains("If it is an argument, write '--' before it"));
   CHECK(mistake({"get", "k", "--limit"}).starts_with("get: "));
 }
 
@@ -167,14 +167,14 @@ TEST_CASE("words of other tools") {
     const std::string what = mistake({word, "x"});
     CAPTURE(what);
     CHECK(what.starts_with("'" + word + "': "));
-    CHECK(what.find(answer) != std::string::npos);
+    CHECK(what.contains(answer));
   }
   // These words must not hide a command.
   for (const auto& c : all_commands()) CHECK(other_command(c.name).empty());
   CHECK(other_command("").empty());
   CHECK(other_command("set insert").empty());
   CHECK(understood({"put", "k", "v", "--user", "alice:secret"}).text("user") == "alice:secret");
-  CHECK(mistake({"--insecure-transport", "get", "k"}).find("TLS is used with --cacert") != std::string::npos);
+  CHECK(mistake({"--insecure-transport", "get", "k"}).contains("TLS is used with --cacert"));
 }
 
 // etcdctl's short option and names work. Choices work in any case.
@@ -209,10 +209,10 @@ TEST_CASE("global options without an effect are accepted with a note") {
   CHECK(remark({"export", "--output", "json"}) == "export: --output has no effect. Use --format instead");
   CHECK_FALSE(understood({"export", "--output", "json"}).json());
   CHECK(understood({"get", "k", "--output", "json"}).remarks().empty());
-  CHECK(mistake({"version", "--timeout", "soon"}).find("expects a duration") != std::string::npos);
+  CHECK(mistake({"version", "--timeout", "soon"}).contains("expects a duration"));
   const auto version = find_command(all_commands(), "version");
   CHECK(help_text(**version).find("--endpoint") == std::string::npos);
-  CHECK(help_text(**version).find("--output") != std::string::npos);
+  CHECK(help_text(**version).contains("--output"));
 }
 
 // The program and each subcommand have a help text, in three spellings, with examples and every option.
@@ -235,11 +235,11 @@ TEST_CASE("help") {
       CHECK(std::get<help_wanted>(*r).command == &c);
     }
     const std::string text = help_text(c);
-    CHECK(text.find("examples:\n  ") != std::string::npos);
+    CHECK(text.contains("examples:\n  "));
     CHECK_FALSE(c.examples.empty());
-    for (const auto& o : c.options) CHECK(text.find("--" + std::string(o.name)) != std::string::npos);
-    for (const auto& o : global_options(c)) CHECK(text.find("--" + std::string(o.name)) != std::string::npos);
-    CHECK(overview(all_commands()).find("\n  " + name + " ") != std::string::npos);
+    for (const auto& o : c.options) CHECK(text.contains("--" + std::string(o.name)));
+    for (const auto& o : global_options(c)) CHECK(text.contains("--" + std::string(o.name)));
+    CHECK(overview(all_commands()).contains("\n  " + name + " "));
   }
   const auto version = parse_command_line(all_commands(), {"--version"});
   REQUIRE(version.has_value());
@@ -287,7 +287,7 @@ TEST_CASE("whether a command uses TLS") {
   CHECK(uses({"status", "--insecure-skip-verify"}, "http://h:1") == "no");
   CHECK(uses({"status"}, "h:1", {.insecure_skip_verify = "true"}) == "insecure");
   CHECK(uses({"status"}, "h:1", {.insecure_skip_verify = "false"}) == "no");
-  CHECK(uses({"status"}, "http://a,https://b").find("for all of them or for none") != std::string::npos);
+  CHECK(uses({"status"}, "http://a,https://b").contains("for all of them or for none"));
   CHECK(uses({"status", "--cert", "a.crt"}, "h:1") == "--cert and --key belong together: --key (or its variable) is "
                                                       "missing");
   CHECK(uses({"status", "--cacert", "/none.crt"}, "h:1", {.cacert = "/other"}) ==
@@ -308,11 +308,10 @@ TEST_CASE("spellings of an endpoint") {
   CHECK(read("::1,[::1],[::1]:5,fe80::1") == "[::1]:2379 [::1]:2379 [::1]:5 [fe80::1]:2379 ");
   CHECK(read("http://db:1,http://db/") == "db:1 db:2379 ");
   CHECK(read("https://db:1,https://db/") == "db:1 db:2379 ");
-  CHECK(read("unix:///x.sock").find("--socket PATH") != std::string::npos);
-  CHECK(read("/x.sock").find("--socket PATH") != std::string::npos);
-  CHECK(read("ftp://db").find("'ftp://' is not supported") != std::string::npos);
-  for (const char* bad : {"", "a:1,", ",a:1", "a:1, ,b:2"})
-    CHECK(read(bad).find("an endpoint is empty") != std::string::npos);
+  CHECK(read("unix:///x.sock").contains("--socket PATH"));
+  CHECK(read("/x.sock").contains("--socket PATH"));
+  CHECK(read("ftp://db").contains("'ftp://' is not supported"));
+  for (const char* bad : {"", "a:1,", ",a:1", "a:1, ,b:2"}) CHECK(read(bad).contains("an endpoint is empty"));
   for (const char* bad : {"a b:1", "a:1 b:2", ":1", "a:", "a:0", "a:x", "http://", "http://db:1/path"})
     CHECK(read(bad).starts_with("--endpoint: expected HOST:PORT"));
 }

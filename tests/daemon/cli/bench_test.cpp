@@ -76,10 +76,10 @@ TEST_CASE("bench report") {
   CHECK(bench_json(o, r) ==
         "{\"op\":\"mixed\",\"clients\":8,\"connections\":2,\"total\":5,\"seconds\":0.500000,\"ops_per_second\":8.0,"
         "\"latency_us\":{\"p50\":200.2,\"p90\":400.0,\"p99\":400.0,\"p999\":400.0,\"max\":400.0},\"errors\":1}\n");
-  CHECK(bench_text(o, r).find("8 operations a second, 0.500 seconds") != std::string::npos);
-  CHECK(bench_text(o, r).find("1 error\n") != std::string::npos);
+  CHECK(bench_text(o, r).contains("8 operations a second, 0.500 seconds"));
+  CHECK(bench_text(o, r).contains("1 error\n"));
   const bench_result nothing;
-  CHECK(bench_json(o, nothing).find("\"ops_per_second\":0.0,") != std::string::npos);
+  CHECK(bench_json(o, nothing).contains("\"ops_per_second\":0.0,"));
 }
 
 } // namespace quorumd::cli

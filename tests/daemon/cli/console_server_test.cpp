@@ -82,14 +82,14 @@ coro::task<void> talk_http(test_loop* t) {
   co_await first->send("st: x\r\n\r\nPOST /b HTTP/1.1\r\nContent-Length: 5\r\n\r\nhello");
   const std::string a = co_await first->read_to("GET /a ");
   CHECK(a.starts_with("HTTP/1.1 200 OK\r\n"));
-  CHECK(a.find("Content-Security-Policy: default-src 'none';") != std::string::npos);
-  CHECK(a.find("X-Content-Type-Options: nosniff") != std::string::npos);
+  CHECK(a.contains("Content-Security-Policy: default-src 'none';"));
+  CHECK(a.contains("X-Content-Type-Options: nosniff"));
   const std::string b = co_await first->read_to("POST /b hello");
   CHECK(b.ends_with("POST /b hello"));
   co_await first->send("POST /c HTTP/1.1\r\nContent-Length: 101\r\n\r\n");
   const std::string large = co_await first->read_to("");
   CHECK(large.starts_with("HTTP/1.1 413"));
-  CHECK(large.find("Connection: close") != std::string::npos);
+  CHECK(large.contains("Connection: close"));
 
   const auto babbler = co_await visit(t, at);
   co_await babbler->send("\x16\x03\x01 this is TLS\r\n\r\n");
@@ -178,7 +178,7 @@ coro::task<void> refuse_changes(test_loop* t) {
   for (const char* what : {"api/put?key=k&seen=4", "api/delete?key=k&seen=4", "api/transfer?to=n2"}) {
     const http_response r = co_await ask(t, &server, false, "POST", what);
     CHECK(r.status == 403);
-    CHECK(r.body.find("--write") != std::string::npos);
+    CHECK(r.body.contains("--write"));
   }
   CHECK(server.seen.empty());
   const http_response put = co_await ask(t, &server, true, "GET", "api/put?key=k&seen=4");
@@ -203,8 +203,8 @@ coro::task<void> show_bytes(test_loop* t) {
   const http_response r = co_await ask(t, &server, false, "GET", "api/key?key=k");
   CHECK(r.status == 200);
   CHECK(r.type == "application/json");
-  CHECK(r.body.find(R"("value_base64":"PGI+/w==")") != std::string::npos);
-  CHECK(r.body.find(R"("stale":true)") != std::string::npos); // no leader was seen
+  CHECK(r.body.contains(R"("value_base64":"PGI+/w==")"));
+  CHECK(r.body.contains(R"("stale":true)")); // no leader was seen
   const http_response page = co_await ask(t, &server, false, "GET", "");
   CHECK(page.type == "text/html; charset=utf-8");
   const http_response none = co_await ask(t, &server, false, "GET", "../console.css");

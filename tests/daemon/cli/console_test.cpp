@@ -186,7 +186,7 @@ TEST_CASE("the page's files are whole, and use nothing that parses markup") {
     CHECK(!f.type.empty());
     for (const char* never :
          {"innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "eval(", "new Function"})
-      CHECK_MESSAGE(f.text.find(never) == std::string_view::npos, f.name << " has " << never);
+      CHECK_MESSAGE(!f.text.contains(never), f.name << " has " << never);
   }
   for (const char* needed : {"index.html", "console.css", "main.js"}) CHECK(names.count(needed) == 1);
   for (const page_file& f : page_files()) { // every import is there

@@ -69,11 +69,11 @@ TEST_CASE("members that cannot form a cluster") {
   CHECK(mistake_of({"-n=h"}).starts_with("init: '-n' is not a member's name"));
   CHECK(mistake_of({"n1=http://10.0.0.1"}).ends_with(": an address has no http://: write 10.0.0.1"));
   CHECK(mistake_of({"n1=10.0.0.1", "n1=10.0.0.2"}) == "init: n1 is named twice");
-  CHECK(mistake_of({"n1=10.0.0.1", "n2=10.0.0.1:3380"}).find("on the same machine") != std::string::npos);
-  CHECK(mistake_of({"n1=10.0.0.1", "n2=localhost"}).find("cannot reach localhost") != std::string::npos);
-  CHECK(mistake_of({"n1=0.0.0.0"}).find("every interface") != std::string::npos);
-  CHECK(mistake_of({"n1=localhost:2380", "n2=localhost:2381"}).find("at least 2 apart") != std::string::npos);
-  CHECK(mistake_of({"n1=10.0.0.1:1"}).find("choose a higher one") != std::string::npos);
+  CHECK(mistake_of({"n1=10.0.0.1", "n2=10.0.0.1:3380"}).contains("on the same machine"));
+  CHECK(mistake_of({"n1=10.0.0.1", "n2=localhost"}).contains("cannot reach localhost"));
+  CHECK(mistake_of({"n1=0.0.0.0"}).contains("every interface"));
+  CHECK(mistake_of({"n1=localhost:2380", "n2=localhost:2381"}).contains("at least 2 apart"));
+  CHECK(mistake_of({"n1=10.0.0.1:1"}).contains("choose a higher one"));
 }
 
 // The command writes all files, and never replaces one.

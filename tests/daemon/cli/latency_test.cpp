@@ -48,7 +48,7 @@ std::vector<std::string> lines_of(const std::string& text) {
 
 std::string line_with(const std::vector<std::string>& lines, const std::string& what) {
   for (const auto& l : lines)
-    if (l.find(what) != std::string::npos) return l;
+    if (l.contains(what)) return l;
   return {};
 }
 
@@ -74,15 +74,15 @@ TEST_CASE("a table with bars") {
   const auto lines = lines_of(latency_table(n, nullptr));
   CHECK(lines[0] == "n1, leader, since its start 10.0 s ago: 500 puts/s, 0 reads/s");
   const std::string commit = line_with(lines, " commit ");
-  CHECK(commit.find("700us") != std::string::npos);
+  CHECK(commit.contains("700us"));
   CHECK(commit.substr(commit.find('|')) == "|   #######################      |");
   const std::string sync = line_with(lines, "   sync here");
   CHECK(sync.substr(sync.find('|')) == "|   ###################          |");
-  CHECK(line_with(lines, "acknowledged by n2").find("900us") != std::string::npos);
-  CHECK(line_with(lines, " apply ").find("                      ") != std::string::npos);
+  CHECK(line_with(lines, "acknowledged by n2").contains("900us"));
+  CHECK(line_with(lines, " apply ").contains("                      "));
   CHECK(line_with(lines, "a read").empty());
-  CHECK(line_with(lines, "log.sync").find("500us") != std::string::npos);
-  CHECK(line_with(lines, "loop.lag loop-0").find("5.00k") != std::string::npos);
+  CHECK(line_with(lines, "log.sync").contains("500us"));
+  CHECK(line_with(lines, "loop.lag loop-0").contains("5.00k"));
 }
 
 // A table for an interval only has the values of that interval. If a node restarted meanwhile, the table covers the
@@ -95,9 +95,9 @@ TEST_CASE("a table for an interval") {
   const auto lines = lines_of(latency_table(after, &*before.metrics));
   CHECK(lines[0] == "n1, leader, over 2.0 s: 50 puts/s, 0 reads/s");
   const std::string json = latency_json({after}, {before});
-  CHECK(json.find(R"("name":"put.commit","of":"","unit":"ns","count":100)") != std::string::npos);
-  CHECK(json.find(R"("since_start":false)") != std::string::npos);
-  CHECK(json.find(R"("name":"queue.proposed","of":"","value":7)") != std::string::npos);
+  CHECK(json.contains(R"("name":"put.commit","of":"","unit":"ns","count":100)"));
+  CHECK(json.contains(R"("since_start":false)"));
+  CHECK(json.contains(R"("name":"queue.proposed","of":"","value":7)"));
 }
 
 // A member that does not answer has a line in the table, and null in JSON.
@@ -121,10 +121,10 @@ TEST_CASE("a frame of top") {
   const auto frame = top_frame({leader(12s, 7000), lost}, {leader(10s, 5000), lost});
   REQUIRE(frame.size() == 7);
   CHECK(frame[1] == "leader n1, term 3, revision 1,234,567; 1.00k puts/s, 0 reads/s");
-  CHECK(frame[4].find("1.00k") != std::string::npos);
-  CHECK(frame[4].find("0.5%") != std::string::npos);
-  CHECK(frame[4].find("64.0MiB") != std::string::npos);
-  CHECK(frame[5].find("unreachable") != std::string::npos);
+  CHECK(frame[4].contains("1.00k"));
+  CHECK(frame[4].contains("0.5%"));
+  CHECK(frame[4].contains("64.0MiB"));
+  CHECK(frame[5].contains("unreachable"));
   CHECK(frame[6] == "n2: unreachable at 10.0.0.2:2379");
   CHECK(frame[3].size() == frame[4].size());
 }

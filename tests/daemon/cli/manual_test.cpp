@@ -14,7 +14,7 @@ namespace quorumd::cli {
 namespace {
 
 bool contains(const std::string& text, const std::string& what) {
-  return text.find(what) != std::string::npos;
+  return text.contains(what);
 }
 
 /// A text with dashes as roff needs them.

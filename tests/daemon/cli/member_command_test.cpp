@@ -125,7 +125,7 @@ coro::task<void> interrupted(test_loop* t) {
   const outcome o =
       co_await run(t, line_of("member", "add", "n4=127.0.0.1:1", "--endpoint", server.address(), "--output", "json"));
   CHECK(o.code == 0);
-  CHECK(o.output.find(R"("name":"n4","address":"","client_address":null,"role":"voter")") != std::string::npos);
+  CHECK(o.output.contains(R"("name":"n4","address":"","client_address":null,"role":"voter")"));
   CHECK(server.seen == seen{"add", "list", "list"});
   co_await server.stop();
 }

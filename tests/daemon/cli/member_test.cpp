@@ -183,8 +183,8 @@ TEST_CASE("a member without a name of its own is named by its address") {
 
 // etcdctl's words get the command that does the same here.
 TEST_CASE("other words for a change of members") {
-  CHECK(order_mistake({"add", "n4", "--peer-urls=http://h:1"}).find("NAME=HOST:PORT") != std::string::npos);
-  CHECK(order_mistake({"add", "n4", "--learner"}).find("--no-promote") != std::string::npos);
+  CHECK(order_mistake({"add", "n4", "--peer-urls=http://h:1"}).contains("NAME=HOST:PORT"));
+  CHECK(order_mistake({"add", "n4", "--learner"}).contains("--no-promote"));
 }
 
 // The leader knows how far every member is.
@@ -254,7 +254,7 @@ TEST_CASE("members as json") {
       "\n");
   m.from_leader = false;
   m.rows = {four().rows[1]};
-  CHECK(members_json(m).find(R"("connected":null,"match":90,"behind":null)") != std::string::npos);
+  CHECK(members_json(m).contains(R"("connected":null,"match":90,"behind":null)"));
 }
 
 static words join_commands(const client::member_change& c, const client::members_reply& m, std::string_view endpoint) {
@@ -276,10 +276,10 @@ TEST_CASE("the command that starts a new member") {
   CHECK(new_names(replace) == words{"n4"});
   CHECK(join_commands(replace, four(), "h:2379")
             .front()
-            .find("--join 10.0.0.2:2379 --set node.name=n4 --set listen.peer=10.0.0.4:2380 ") != std::string::npos);
+            .contains("--join 10.0.0.2:2379 --set node.name=n4 --set listen.peer=10.0.0.4:2380 "));
   client::members_reply alone;
-  CHECK(join_commands(add, alone, "h:2379").front().find("--join h:2379 ") != std::string::npos);
-  CHECK(join_commands(add, alone, "127.0.0.1:2379").front().find("--join HOST:PORT ") != std::string::npos);
+  CHECK(join_commands(add, alone, "h:2379").front().contains("--join h:2379 "));
+  CHECK(join_commands(add, alone, "127.0.0.1:2379").front().contains("--join HOST:PORT "));
 }
 
 // A new member is a learner, then joins the voters. Answers of nodes that do not know the change yet are ignored.

@@ -87,14 +87,14 @@ TEST_CASE("status warns of a quota that is nearly used") {
   all[0].settings = s;
   all[0].store_bytes = 799;
   CHECK(nearly_full(all).empty());
-  CHECK(status_json(all).find(R"("quota_bytes":1000,"nearly_full":false)") != std::string::npos);
+  CHECK(status_json(all).contains(R"("quota_bytes":1000,"nearly_full":false)"));
   all[0].store_bytes = 800;
   all.push_back(all[0]);
   all[2].name = "n3";
   all[2].store_bytes = 1010;
   CHECK(nearly_full(all).starts_with(
       "storage.quota_bytes=1000B is nearly used: n1 uses 80 % of it, n3 uses 101 % of it. Above it, puts are "));
-  CHECK(status_json(all).find(R"("quota_bytes":1000,"nearly_full":true)") != std::string::npos);
+  CHECK(status_json(all).contains(R"("quota_bytes":1000,"nearly_full":true)"));
   auto yielding = all[2];
   yielding.history_bytes = 500;
   CHECK(health::no_space(yielding).has_value());

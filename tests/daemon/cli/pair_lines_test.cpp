@@ -57,7 +57,7 @@ TEST_CASE("a file's name chooses its format, unless its first line has a tab") {
       }
   CHECK(read_all({.without_tab = pair_format::jsonl}, "{\"key\":\"a\",\t\"value\":\"1\"}", 9) == pairs{"a=1"});
   for (const pair_format f : {pair_format::lines, pair_format::csv})
-    CHECK(read_all({.format = f, .has_title = true}, "A\tB\ra\t1\r", 9).at(0).find("CR alone") != std::string::npos);
+    CHECK(read_all({.format = f, .has_title = true}, "A\tB\ra\t1\r", 9).at(0).contains("CR alone"));
   CHECK(read_all({.without_tab = format_of_name("a.txt")}, "a,1\n", 9)[0].ends_with("add --format csv"));
   CHECK(read_all(pair_format::lines, "{\"key\": 1}\n", 9)[0].ends_with("add --format jsonl"));
 }
@@ -173,11 +173,11 @@ TEST_CASE("doubts about lines") {
   };
   CHECK(notes("a\t1\nb\t\"text\"\nc\t\"\"\nd\t{\"x\": \"\"}\ne\tä").empty());
   CHECK(notes("key\tvalue").empty());
-  CHECK(notes("\"a\"\t\"x\"\n\"b\"\t2").at(0).find("added quotes (2 lines") != std::string::npos);
+  CHECK(notes("\"a\"\t\"x\"\n\"b\"\t2").at(0).contains("added quotes (2 lines"));
   REQUIRE(notes("Key\tValue\na\t1").size() == 1);
   CHECK(notes("Key\tValue\na\t1")[0].starts_with("line 1 looks like a title"));
   REQUIRE(notes("a\t\"{\"\"x\"\":1}\"\nb\t\"\"\"q\"\"\"\n").size() == 1);
-  CHECK(notes("a\t\"{\"\"x\"\":1}\"\nb\t\"\"\"q\"\"\"\n")[0].find("(2 lines, the first is 1)") != std::string::npos);
+  CHECK(notes("a\t\"{\"\"x\"\":1}\"\nb\t\"\"\"q\"\"\"\n")[0].contains("(2 lines, the first is 1)"));
   REQUIRE(notes("a\t1\nb\tM\xfcller").size() == 1);
   CHECK(notes("a\t1\nb\tM\xfcller")[0].starts_with("the file is not UTF-8 (line 2)"));
 }
@@ -218,7 +218,7 @@ TEST_CASE("entries without a value wait for one that has a value") {
   const std::string keys = R"({"header":{},"kvs":[{"key":"YQ=="},{"key":"Yg=="})";
   for (const std::size_t piece : {1U, 1000U}) {
     CHECK(read_all(pair_format::json, keys + R"(,{"key":"Yw==","value":"MQ=="}]})", piece) == pairs{"a=", "b=", "c=1"});
-    CHECK(read_all(pair_format::json, keys + "]}", piece).at(0).find("--keys-only") != std::string::npos);
+    CHECK(read_all(pair_format::json, keys + "]}", piece).at(0).contains("--keys-only"));
   }
 }
 
@@ -255,7 +255,7 @@ TEST_CASE("pairs round trip") {
       append_pair(line, format, key, value);
       REQUIRE(line.ends_with('\n'));
       line.pop_back();
-      CHECK(line.find('\n') == std::string::npos);
+      CHECK(!line.contains('\n'));
       const auto back = parse_pair(format, line);
       REQUIRE(back.has_value());
       CHECK(back->key == key);

@@ -63,8 +63,8 @@ n4: unreachable at n4:2380
     CHECK(health::cluster_notes(calm).empty());
   }
   calm[1].timing->line.observed = 9s;
-  CHECK(timing_text(calm).find("at most in 9 seconds, and by 0.3ms at p99.9 of 9 seconds") != std::string::npos);
-  CHECK(timing_json(timed_rows()).find(R"({"timeout_ms":300,"alarms":14})") != std::string::npos);
+  CHECK(timing_text(calm).contains("at most in 9 seconds, and by 0.3ms at p99.9 of 9 seconds"));
+  CHECK(timing_json(timed_rows()).contains(R"({"timeout_ms":300,"alarms":14})"));
 }
 
 TEST_CASE("a row's timing reaches the other members, and a reason of a later version costs only the timing") {

@@ -89,7 +89,7 @@ TEST_CASE("a client's command cannot say who sends it") {
   words.push_back('m'); // a member
   const auto read = decode_request(std::as_bytes(std::span(words)));
   REQUIRE(read.has_error());
-  CHECK(std::string(read.error().what()).find("cannot say") != std::string::npos);
+  CHECK(std::string(read.error().what()).contains("cannot say"));
 }
 
 TEST_CASE("answers about users come back as they were") {

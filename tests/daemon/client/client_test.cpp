@@ -204,7 +204,7 @@ coro::task<void> nobody_there(test_loop* t) {
   const auto late = co_await patient->call(put_of("5"), t->in(40ms));
   REQUIRE(late.has_error());
   CHECK(late.error().code() == request_errc::none);
-  CHECK(late.error().message().find("Connection refused") != std::string::npos);
+  CHECK(late.error().message().contains("Connection refused"));
   co_await patient->stop();
 }
 

@@ -109,7 +109,7 @@ TEST_CASE("a refusal by a table names the field and its limit") {
   CHECK(decode_request(segment_of(frame))
             .error()
             .what()
-            .find("JoinRequest.name is longer than allowed: 256, and the limit is 255") != std::string::npos);
+            .contains("JoinRequest.name is longer than allowed: 256, and the limit is 255"));
 }
 
 TEST_CASE("an error's detail travels as a code, and its advice in the text for earlier clients") {
@@ -118,7 +118,7 @@ TEST_CASE("an error's detail travels as a code, and its advice in the text for e
       {.code = request_errc::refused, .text = "no majority", .detail = error_detail::force_risks_majority}, frame);
   CHECK(e.detail == error_detail::force_risks_majority);
   CHECK(e.text == "no majority");
-  CHECK(text_of_frame<schema::Reply>(frame).find("no majority; --force does it all the same") != std::string::npos);
+  CHECK(text_of_frame<schema::Reply>(frame).contains("no majority; --force does it all the same"));
 }
 
 TEST_CASE("an error of an earlier version gets its detail from its text") {

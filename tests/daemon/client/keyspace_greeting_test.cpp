@@ -48,7 +48,7 @@ coro::task<void> meets_earlier_version(test_loop* t) {
   script_server old(t->loop, t->network, {turns_away<request_errc::invalid>});
   const auto client = t->connect_to({old.endpoint()}, false, "blue");
   const auto put = co_await client->call(put_of("41"), t->in(long_enough));
-  CHECK(put.error().message().find("knows no keyspaces") != std::string::npos);
+  CHECK(put.error().message().contains("knows no keyspaces"));
   co_await client->stop();
   co_await old.stop();
 }

@@ -68,7 +68,7 @@ bool dumped(const R& r) {
 /// Tries every truncation, and random changes of bits and words. Nothing may crash or read outside the bytes.
 void torment(std::span<const std::byte> whole, sampler& s, const reader& read) {
   REQUIRE(read(exact_bytes(whole).bytes()));
-  for (std::size_t n = 0; n<whole.size(); n += whole.size()> 600 ? 8 : 1)
+  for (std::size_t n = 0; n < whole.size(); n += whole.size() > 600 ? 8 : 1)
     (void)read(exact_bytes(whole.first(n)).bytes());
   for (int round = 0; round < 60; ++round) {
     exact_bytes copy(whole);

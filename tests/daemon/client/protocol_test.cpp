@@ -156,13 +156,13 @@ TEST_CASE("a reply beyond a frame aborts") {
   CHECK(coro::test::last_words([&] {
           byte_buffer out;
           encode_reply(out, 1, kv::result<kv::range_reply>(many_keys(3, value)));
-        }).find("a reply is within its frame") != std::string::npos);
+        }).contains("a reply is within its frame"));
   kv::txn_reply t;
   t.responses.push_back({many_keys(3, value)});
   CHECK(coro::test::last_words([&] {
           chunk_arena arena;
           (void)encode_result(arena, kv::reply{.revision = revision(3), .body = t});
-        }).find("a result is within its bound") != std::string::npos);
+        }).contains("a result is within its bound"));
 }
 
 // The largest valid command fits into a frame. validate() refuses a transaction with too many operations.

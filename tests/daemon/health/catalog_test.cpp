@@ -140,8 +140,8 @@ TEST_CASE("each code is raised by its cause, and cleared without it") {
     const std::string name(k.name);
     CAPTURE(name);
     if (!causes().contains(k.id)) { // only a whole member has its cause
-      CHECK(with_processes.find("raised(\"" + name + "\"") != std::string::npos);
-      CHECK(with_processes.find("cleared(\"" + name + "\"") != std::string::npos);
+      CHECK(with_processes.contains("raised(\"" + name + "\""));
+      CHECK(with_processes.contains("cleared(\"" + name + "\""));
       continue;
     }
     board b;
@@ -162,7 +162,7 @@ TEST_CASE("each code stands in its section of the manual") {
   for (const kind& k : catalog()) {
     const std::string name(k.name);
     CAPTURE(name);
-    CHECK(sections[std::string(k.anchor)].find('`' + name + '`') != std::string::npos);
+    CHECK(sections[std::string(k.anchor)].contains('`' + name + '`'));
   }
   CHECK(sections.contains(std::string(kind_of({.code = "novel"}).anchor)));
 }

@@ -21,13 +21,13 @@ TEST_CASE("conditions say what to do, the worst first") {
   CHECK(titles_in(rows).empty());
   rows[2].error = "unreachable";
   REQUIRE(titles_in(rows) == std::vector<std::string>{"n3 does not answer"});
-  CHECK(assess(rows)[0].text.find("survives no further failure") != std::string::npos);
+  CHECK(assess(rows)[0].text.contains("survives no further failure"));
   CHECK(assess(rows)[0].commands.back() == "quorumd member replace n3=HOST:PORT");
   rows[0].error = "unreachable";
   const auto lost = assess(rows);
   CHECK(lost[0].title == "No leader");
   CHECK(lost[0].how == severity::stops);
-  CHECK(lost[0].text.find("1 of 3 voters answers, and a leader needs 2") != std::string::npos);
+  CHECK(lost[0].text.contains("1 of 3 voters answers, and a leader needs 2"));
   rows[0].error.clear();
   rows[1].corrupt = "its hash differs at index 7";
   CHECK(titles_in(rows) == std::vector<std::string>{"n2 is corrupt", "n3 does not answer"});
@@ -123,12 +123,12 @@ TEST_CASE("the verdict names the worst problem, and the failures that the cluste
   CHECK(
       verdict_of(rows, "n1").starts_with("unavailable: No leader. Writes and linearizable reads wait. 2 of 5 voters"));
   rows[1].certificate_days = 0;
-  CHECK(verdict_of(rows, "n1").find("'quorumd cert renew'. Otherwise: This is one") != std::string::npos);
+  CHECK(verdict_of(rows, "n1").contains("'quorumd cert renew'. Otherwise: This is one"));
   rows.resize(3);
   rows[0].error = "unreachable";
   rows[1].certificate_days = -1;
   rows[2].error.clear();
-  CHECK(verdict_of(rows).find("The witness may know of writes") != std::string::npos);
+  CHECK(verdict_of(rows).contains("The witness may know of writes"));
 }
 
 TEST_CASE("a condition of a later version counts, and only operators see its text") {

@@ -135,17 +135,17 @@ TEST_CASE("records that wait to be freed do not count as visits") {
   for (std::size_t i = 0; i < 120; ++i) t.success.push_back({then}); // 720,000 visible records, twice as many in memory
   const auto few = both(t);
   CHECK(few.first == few.second);
-  CHECK(few.first.find("yes") != std::string::npos);
+  CHECK(few.first.contains("yes"));
   range_request counts = then;
   counts.count_only = true;
   for (operation& o : t.success)
     if (std::holds_alternative<range_request>(o.what)) o.what = counts;
-  CHECK(both(t).second.find("yes") != std::string::npos);
+  CHECK(both(t).second.contains("yes"));
   counts.count_only = false;
   counts.target = sort_target::mod;
   for (operation& o : t.success)
     if (std::holds_alternative<range_request>(o.what)) o.what = counts;
-  CHECK(both(t).second.find("yes") != std::string::npos);
+  CHECK(both(t).second.contains("yes"));
   CHECK(freed.s.content_hash() == pinned.s.content_hash());
 }
 

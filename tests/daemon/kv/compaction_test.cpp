@@ -279,18 +279,17 @@ TEST_CASE("settings") {
   want.quota_bytes = 16 * history_bytes_least;
   CHECK(m.s.settings() == want);
   const std::uint64_t before = m.s.content_hash();
-  CHECK(m(configure{.history_bytes_max = 9 * history_bytes_least}).find("half of storage.quota_bytes") !=
-        std::string::npos);
-  CHECK(m(configure{.quota_bytes = 15 * history_bytes_least}).find("half of storage.quota_bytes") != std::string::npos);
-  CHECK(m(configure{.history_bytes_max = history_bytes_least - 1}).find("1 MiB or more") != std::string::npos);
+  CHECK(m(configure{.history_bytes_max = 9 * history_bytes_least}).contains("half of storage.quota_bytes"));
+  CHECK(m(configure{.quota_bytes = 15 * history_bytes_least}).contains("half of storage.quota_bytes"));
+  CHECK(m(configure{.history_bytes_max = history_bytes_least - 1}).contains("1 MiB or more"));
   CHECK(m.s.settings() == want);
   CHECK(m.s.content_hash() == before);
   m(configure{.quota_bytes = 0});
   CHECK(m.s.settings()->quota_bytes == 0);
   // The maximum age is absent or within its limits. Without it, the hash is as before the feature existed.
   const std::uint64_t without = m.s.content_hash();
-  CHECK(m(configure{.keep_for_ms = keep_for_ms_least - 1}).find("1s to 87600h") != std::string::npos);
-  CHECK(m(configure{.keep_for_ms = keep_for_ms_most + 1}).find("1s to 87600h") != std::string::npos);
+  CHECK(m(configure{.keep_for_ms = keep_for_ms_least - 1}).contains("1s to 87600h"));
+  CHECK(m(configure{.keep_for_ms = keep_for_ms_most + 1}).contains("1s to 87600h"));
   m(configure{.keep_for_ms = keep_for_ms_most});
   CHECK(m.s.settings()->keep_for_ms == keep_for_ms_most);
   const std::uint64_t longest = m.s.content_hash();

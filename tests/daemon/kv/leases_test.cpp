@@ -325,7 +325,7 @@ TEST_CASE("a listener gets all changes of leases") {
   m(leased("b", 1));
   m.index = m.index.next();
   m.s.begin(m.index, revoke(1));
-  while (!m.s.proceed(0)) CHECK(told.said.find("ended") == std::string::npos);
+  while (!m.s.proceed(0)) CHECK(!told.said.contains("ended"));
   (void)m.s.finish();
   m(revoke(1));
   m(expire_lease{lease_id(2), log_index(3)});

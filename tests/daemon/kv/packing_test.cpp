@@ -65,8 +65,7 @@ std::unique_ptr<store> reloaded(snapshot_cursor& c, const auto& meanwhile, const
 
 std::unique_ptr<store> reloaded(store& s, snapshot_scope scope, const restoration& how = {}) {
   snapshot_cursor c(s, scope);
-  return reloaded(
-      c, [] {}, how);
+  return reloaded(c, [] {}, how);
 }
 
 std::int64_t saved(const store& s) {

@@ -20,7 +20,7 @@ txn puts(const std::string& keys) {
 std::string short_form(const std::string& line) {
   std::string out;
   for (std::size_t at = 0; at != std::string::npos; at = line.find("; ", at)) out += line[at += at == 0 ? 0 : 2];
-  return out + (line.find("...") == std::string::npos ? "" : "...");
+  return out + (!line.contains("...") ? "" : "...");
 }
 lines short_forms(const lines& all) {
   lines out;

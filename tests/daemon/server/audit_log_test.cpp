@@ -59,7 +59,7 @@ TEST_CASE("audit log: a flood of refusals is counted, and pushes out no change")
   std::ifstream lines(file);
   for (std::string line; std::getline(lines, line);) {
     const std::string count = R"("action":"omit events","object":")";
-    if (line.find("refused") != std::string::npos)
+    if (line.contains("refused"))
       ++refused;
     else if (const auto at = line.find(count); at != std::string::npos)
       omitted += std::stoi(line.substr(at + count.size()));

@@ -51,8 +51,8 @@ TEST_CASE("a reload takes other certificates") {
   CHECK(current.tls.crl == fresh.tls.crl);
   CHECK(current.tls.members == config::tls_use::off);
   CHECK_FALSE(current.tls.trust_unknown_members);
-  CHECK(out.report.find("tls.cert is now b.crt instead of a.crt\n") != std::string::npos);
-  CHECK(out.report.find("tls.members stays off until a restart. Then it becomes required\n") != std::string::npos);
+  CHECK(out.report.contains("tls.cert is now b.crt instead of a.crt\n"));
+  CHECK(out.report.contains("tls.members stays off until a restart. Then it becomes required\n"));
   CHECK_FALSE(out.refused);
 }
 

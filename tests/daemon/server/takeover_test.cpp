@@ -30,7 +30,7 @@ struct etcd_folder {
     fs::create_directories(root / "quorumd/wal");
     return directory.resumes() ? start::resumes : start::begins;
   }
-  [[nodiscard]] bool has_said(std::string_view text) const { return said.find(text) != std::string::npos; }
+  [[nodiscard]] bool has_said(std::string_view text) const { return said.contains(text); }
 
   storage::test::temporary_directory folder;
   const fs::path root = fs::path(folder.path()) / "data";

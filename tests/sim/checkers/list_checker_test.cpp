@@ -25,9 +25,9 @@ TEST_CASE("lists: exactly the keys at the revision are correct") {
   const auto listed = [&](std::uint64_t at, std::vector<seen_change> got) { return why_not_listed(h, all, at, got); };
   CHECK(listed(3, {a, b}).empty());
   CHECK(listed(5, {newer}).empty());
-  CHECK(listed(4, {a, b}).find("was a put of a, version 2") != std::string::npos); // old data
-  CHECK(listed(3, {b}).find("a, version 1") != std::string::npos);                 // missing
-  CHECK(listed(3, {a}).find("is missing") != std::string::npos);
-  CHECK(listed(5, {newer, b}).find("did not exist") != std::string::npos);
-  CHECK(listed(9, {}).find("not committed") != std::string::npos);
+  CHECK(listed(4, {a, b}).contains("was a put of a, version 2")); // old data
+  CHECK(listed(3, {b}).contains("a, version 1"));                 // missing
+  CHECK(listed(3, {a}).contains("is missing"));
+  CHECK(listed(5, {newer, b}).contains("did not exist"));
+  CHECK(listed(9, {}).contains("not committed"));
 }

@@ -43,7 +43,7 @@ struct ending {
   std::uint32_t code = 0; ///< 0: success
   std::string text;
 
-  [[nodiscard]] bool says(std::string_view what) const { return text.find(what) != std::string::npos; }
+  [[nodiscard]] bool says(std::string_view what) const { return text.contains(what); }
 };
 
 // Requests and answers of a run's clients. The views are valid during the call. A function returns false if the answer

@@ -91,7 +91,7 @@ class json_line final : public line {
     std::transform(lower.begin(), lower.end(), lower.begin(), [](unsigned char c) { return std::tolower(c); });
     status_ = number_behind(lower, "http/1.1 ");
     length_ = number_behind(lower, "content-length: ");
-    chunked_ = lower.find("transfer-encoding: chunked") != std::string::npos;
+    chunked_ = lower.contains("transfer-encoding: chunked");
     head_ = true;
   }
 

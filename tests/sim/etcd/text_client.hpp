@@ -20,7 +20,7 @@ class text_client {
   ~text_client();
 
   [[nodiscard]] const std::string& answer() const;
-  [[nodiscard]] bool has(std::string_view part) const { return answer().find(part) != std::string::npos; }
+  [[nodiscard]] bool has(std::string_view part) const { return answer().contains(part); }
 
  private:
   class text_line;

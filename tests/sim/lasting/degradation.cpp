@@ -19,10 +19,9 @@ constexpr std::size_t narrow_bytes_a_second = 200'000;
 
 bool promises_to_survive(const std::string& verdict, const std::vector<client::status_row>& rows, node_id lost) {
   const client::hotstuff_report* const h = health::hotstuff_in(rows);
-  if (h == nullptr) return verdict.find("survives the loss") != std::string::npos;
+  if (h == nullptr) return verdict.contains("survives the loss");
   const auto seat = std::ranges::find(h->seats, name_of(lost), &client::seat_row::name);
-  return verdict.find("survives a ") != std::string::npos && seat != h->seats.end() &&
-         h->faulty() + seat->weight <= h->tolerated();
+  return verdict.contains("survives a ") && seat != h->seats.end() && h->faulty() + seat->weight <= h->tolerated();
 }
 } // namespace
 

@@ -30,7 +30,7 @@ complaint work_meter::check() const {
   for (const node_id id : cluster_.with_data()) {
     std::uint64_t own = 0;
     for (const std::string& path : cluster_.disk(id).memory().paths())
-      if (path.find("/snapshots/") != std::string::npos) own += cluster_.disk(id).memory().contents(path).size();
+      if (path.contains("/snapshots/")) own += cluster_.disk(id).memory().contents(path).size();
     state = std::max(state, own);
   }
   // The leaders add entries for the time and for leases, above all new leaders.

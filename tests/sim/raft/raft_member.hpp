@@ -73,7 +73,7 @@ class raft_member final : public node::observer {
   void group_trouble(group_id in, const std::string& what) override {
     group_changed(in, what);
     if (what.starts_with("this member is corrupt")) corrupt(what);
-    if (what.find("has lost log entries") != std::string::npos) ordering_trouble(what);
+    if (what.contains("has lost log entries")) ordering_trouble(what);
     if (what.starts_with("a snapshot failed")) snapshot_failed(what);
   }
   void ordering_trouble(const std::string& what) override {
@@ -83,7 +83,7 @@ class raft_member final : public node::observer {
   void patience_changed(std::chrono::microseconds before, const client::timing_report& t) override;
   void snapshot_failed(const std::string& why) override {
     host.note("snapshot failed: " + why);
-    if (why.find("drops its log") == std::string::npos) return;
+    if (!why.contains("drops its log")) return;
     host.has_dropped_log = true;
     ++counters_[counter::logs_dropped];
   }

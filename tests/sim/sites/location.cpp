@@ -104,7 +104,7 @@ void location::check_ages() {
 
 void location::mode_changed(const std::string& copied, client::link_mode now, const std::string& why) {
   clock_.trace().note(clock_.now(), "at " + prefix + ", " + copied + " is " + client::name_of(now) + ": " + why);
-  if (why.find("refuses to read") != std::string::npos && why.find("revision") == std::string::npos)
+  if (why.contains("refuses to read") && !why.contains("revision"))
     nodes.complain("a sound cluster has refused a link: " + why);
   if (now != client::link_mode::good) return;
   for (const copied_prefix& c : copies_) {

@@ -267,7 +267,7 @@ void sites::expect_rest(coro::time_point began) {
   const bool has_extra_links = std::ranges::any_of(locations_, &location::has_lingering_links);
   host_.wait(checks * check_every_);
   std::uint64_t puts = 0;
-  for (; next != centre.size(); ++next) puts += centre[next].key.find("site/") != std::string::npos ? 1 : 0;
+  for (; next != centre.size(); ++next) puts += centre[next].key.contains("site/") ? 1 : 0;
   if (puts <= (locations_.size() - 1) * (checks * 2 + 4)) return;
   if (has_extra_links && clock_.now() < began + 30s + checks * check_every_) return expect_rest(began);
   main_.complain("idle links wrote " + std::to_string(puts) + " keys at the centre in five checks");

@@ -12,7 +12,7 @@ std::string refused(const context_options& o) {
 }
 
 bool says(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 } // namespace

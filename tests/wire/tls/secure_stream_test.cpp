@@ -137,8 +137,8 @@ coro::task<void> refuse(coro::loop* l, const refusal_case* c) {
   const std::string client = e.client_error.message();
   const std::string server = e.server_error.message();
   CAPTURE(c->what);
-  CHECK_MESSAGE(client.find(c->client_hears) != std::string::npos, client);
-  CHECK_MESSAGE(server.find(c->server_hears) != std::string::npos, server);
+  CHECK_MESSAGE(client.contains(c->client_hears), client);
+  CHECK_MESSAGE(server.contains(c->server_hears), server);
 }
 
 } // namespace
@@ -258,7 +258,7 @@ TEST_CASE("plain bytes") {
     error_code how;
     l.run(speak_plainly(&l.get(), {.context = server}, words, &answer, &how));
     CHECK(how == errc::plain_bytes);
-    CHECK((answer.find("this port expects TLS") != std::string::npos) == http);
+    CHECK((answer.contains("this port expects TLS")) == http);
     answer.clear();
     l.run(speak_plainly(&l.get(), {.context = server, .or_plain = true}, words, &answer, &how));
     CHECK_MESSAGE(!how, how.message());

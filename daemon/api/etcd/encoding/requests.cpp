@@ -272,7 +272,7 @@ bool has_revision_filter(std::string_view range_request) {
   for (message_reader r(range_request); r.next();)
     for (std::uint32_t i = 0; i < is_set.size(); ++i)
       if (r.is_number(first_field + i)) is_set[i] = r.flag();
-  return std::ranges::find(is_set, true) != is_set.end();
+  return std::ranges::contains(is_set, true);
 }
 
 std::optional<kv::put> put_of(std::string_view put_request) {

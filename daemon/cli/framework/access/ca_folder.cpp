@@ -67,7 +67,7 @@ result<tls::identity> ca_folder::issue_for_user(const std::string& name, std::ui
 
 result<tls::identity> ca_folder::sign(const tls::subject& s) const {
   const std::string& name = s.common_name;
-  if (name == "ca" || name.find('/') != std::string::npos || name.starts_with('.') || name.empty())
+  if (name == "ca" || name.contains('/') || name.starts_with('.') || name.empty())
     return usage(shown(name) + " cannot be the name of a file: choose another one");
   const auto ca = authority();
   if (ca.has_error()) return ca.error();
@@ -87,7 +87,7 @@ result<void> ca_folder::write(const std::string& name, const tls::identity& made
 }
 
 result<std::string> ca_folder::find(const std::string& name) const {
-  if (name.find('/') != std::string::npos || name.ends_with(".crt") || name.ends_with(".pem")) {
+  if (name.contains('/') || name.ends_with(".crt") || name.ends_with(".pem")) {
     const std::string path =
         ::access(name.c_str(), F_OK) != 0 && ::access(file(name).c_str(), F_OK) == 0 ? file(name) : name;
     std::error_code unread; // shows when the file is read

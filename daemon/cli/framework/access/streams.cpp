@@ -75,7 +75,7 @@ result<std::unique_ptr<storage::file>> spool(storage::file_system& files, int fd
 result<std::unique_ptr<etcd_files::snapshot_input>> open_seekable(storage::file_system& files,
                                                                   const std::string& path) {
   // A file behind a descriptor needs no copy, and a device such as /dev/zero has no end.
-  struct stat s {};
+  struct stat s{};
   const bool seeks = path != "-" && ::stat(path.c_str(), &s) == 0 && !S_ISFIFO(s.st_mode) && !S_ISSOCK(s.st_mode);
   if (seeks || !is_stream(path))
     return std::make_unique<etcd_files::snapshot_input>(files, path, temporary_directory());
@@ -108,7 +108,7 @@ result<std::unique_ptr<storage::file>> masked_copy(storage::file_system& files, 
 } // namespace
 
 bool is_stream(const std::string& path) {
-  struct stat s {};
+  struct stat s{};
   return descriptor_of(path, 0) || (::stat(path.c_str(), &s) == 0 && (S_ISFIFO(s.st_mode) || S_ISCHR(s.st_mode)));
 }
 
@@ -145,8 +145,8 @@ output_stream::~output_stream() {
 }
 
 bool output_stream::is_standard_output() const {
-  struct stat own {};
-  struct stat standard {};
+  struct stat own{};
+  struct stat standard{};
   return ::fstat(fd_, &own) == 0 && ::fstat(STDOUT_FILENO, &standard) == 0 && own.st_dev == standard.st_dev &&
          own.st_ino == standard.st_ino;
 }

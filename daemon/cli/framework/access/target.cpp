@@ -77,8 +77,8 @@ std::string endpoint_list(const invocation& in, const endpoint_variables& variab
 
 result<std::shared_ptr<const tls::live_context>> find_tls(const invocation& in, const tls_variables& variables,
                                                           std::string_view endpoints, const char* protocol) {
-  const bool https = endpoints.find("https://") != std::string_view::npos;
-  const bool http = endpoints.find("http://") != std::string_view::npos;
+  const bool https = endpoints.contains("https://");
+  const bool http = endpoints.contains("http://");
   if (https && http)
     return usage("some endpoints are https:// and others http://: one command uses TLS for all of them or for none");
   tls::context_options o;

@@ -139,7 +139,7 @@ std::string mistake_in(const option_spec& o, const std::string& value) {
   case option_kind::choice: {
     if (o.name == "output" && is_text_form(value)) break;
     const std::string choices = "|" + std::string(o.value) + "|";
-    if (value.empty() || value.find('|') != std::string::npos || choices.find("|" + value + "|") == std::string::npos)
+    if (value.empty() || value.contains('|') || !choices.contains("|" + value + "|"))
       return name + " expects " + std::string(o.value) + " and got " + shown(value);
     break;
   }

@@ -11,7 +11,7 @@ namespace {
 
 /// `text|json` as `text json`; empty if the word has no choices.
 std::string choices(std::string_view value) {
-  if (value.find('|') == std::string_view::npos) return {};
+  if (!value.contains('|')) return {};
   std::string out(value);
   std::replace(out.begin(), out.end(), '|', ' ');
   return out;
@@ -96,7 +96,7 @@ std::string bash_valued(std::span<const command_spec> commands) {
   const auto add = [&](const option_spec& o) {
     if (o.value.empty()) return;
     for (auto& n : split(spellings(o)))
-      if (std::find(names.begin(), names.end(), n) == names.end()) names.push_back(std::move(n));
+      if (!std::ranges::contains(names, n)) names.push_back(std::move(n));
   };
   for (const auto& c : commands)
     for (const auto& o : options_of(c)) add(o);

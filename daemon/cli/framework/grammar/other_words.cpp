@@ -62,10 +62,10 @@ constexpr std::array<entry, 8> other_options{{
 }};
 
 std::string answer(std::span<const entry> entries, std::string_view word) {
-  if (word.empty() || word.find(' ') != std::string_view::npos) return {};
+  if (word.empty() || word.contains(' ')) return {};
   const std::string wanted = " " + std::string(word) + " ";
-  const auto found = std::find_if(entries.begin(), entries.end(),
-                                  [&](const entry& e) { return e.words.find(wanted) != std::string_view::npos; });
+  const auto found =
+      std::find_if(entries.begin(), entries.end(), [&](const entry& e) { return e.words.contains(wanted); });
   return found == entries.end() ? std::string() : std::string(found->answer);
 }
 

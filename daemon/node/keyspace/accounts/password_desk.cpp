@@ -255,13 +255,13 @@ void password_desk::hand_out(std::uint64_t id, revision current) {
   password_hasher::grant made = logging_in_.at(id).made;
   made.auth_revision = guard_.store().accounts().revision();
   const log_index entry = made.at;
-  hasher_->write_token(
-      std::move(made), context_.loop,
-      [this, alive = std::weak_ptr(alive_), id, current, entry](const std::string& token) {
-        if (alive.expired()) return;
-        context_.sinks.wrote(end_log_in(id), kv::reply{current, kv::log_in_reply{.at = entry, .token = token}});
-        context_.wake.set();
-      });
+  hasher_->write_token(std::move(made), context_.loop,
+                       [this, alive = std::weak_ptr(alive_), id, current, entry](const std::string& token) {
+                         if (alive.expired()) return;
+                         context_.sinks.wrote(end_log_in(id),
+                                              kv::reply{current, kv::log_in_reply{.at = entry, .token = token}});
+                         context_.wake.set();
+                       });
 }
 
 void password_desk::failed(const reply_to& to, request_errc why, std::string_view detail) {

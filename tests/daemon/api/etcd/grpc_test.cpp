@@ -206,7 +206,7 @@ TEST_CASE("grpc: an invalid call gets an error, and the connection goes on") {
   for (const wrong& w : all) {
     const auto a = s.client.wait(s.client.begin(w.path, w.body, w.more));
     CHECK_MESSAGE(a.code == w.code, w.text);
-    CHECK_MESSAGE(a.text.find(w.text) != std::string::npos, a.text << " for " << w.text);
+    CHECK_MESSAGE(a.text.contains(w.text), a.text << " for " << w.text);
   }
   const auto no_grpc = s.client.wait(s.client.begin(kv_put, put, {{"content-type", "application/json"}}));
   CHECK(no_grpc.http == "415");
@@ -454,5 +454,5 @@ TEST_CASE("grpc: health beyond limits.clients_max") {
   CHECK(beyond.call("/etcdserverpb.Maintenance/Status", pb::AlarmRequest{}).ok());
   const auto refused = beyond.call(kv_put, put_request("a", "1"));
   CHECK(refused.code == "14");
-  CHECK(refused.text.find("limits.clients_max") != std::string::npos);
+  CHECK(refused.text.contains("limits.clients_max"));
 }

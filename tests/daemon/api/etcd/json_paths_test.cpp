@@ -91,7 +91,7 @@ TEST_CASE("json: every path") {
     CAPTURE(r.path);
     const std::string path = "/v3/" + std::string(r.path);
     const std::int32_t id = c.begin(path, std::string(r.body), {{"content-type", "application/json"}});
-    CHECK(comes_true([&] { return c.turn(5ms) && c.so_far(id).body.find(r.part) != std::string::npos; }));
+    CHECK(comes_true([&] { return c.turn(5ms) && c.so_far(id).body.contains(r.part); }));
     CHECK_MESSAGE(c.so_far(id).http == r.status, c.so_far(id).body);
     const method what = find_json_method(path);
     CHECK(find_json_method("/v3beta/" + std::string(r.path)) == what);
@@ -109,9 +109,9 @@ TEST_CASE("json: enumerators") {
   };
   for (const char* key : {R"({"key":"YQ=="})", R"({"key":"Yg=="})"}) CHECK(ask("/v3/kv/put", key).http == "200");
   for (const char* down : {R"("sort_order":"DESCEND")", R"("sortOrder":2)", R"("sort_order":"DESCEND","unknown":"X")"})
-    CHECK(ranged(c, down).body.find(R"("kvs":[{"key":"Yg==")") != std::string::npos);
+    CHECK(ranged(c, down).body.contains(R"("kvs":[{"key":"Yg==")"));
   for (const char* none : {R"("sort_order":null)", R"("unknown":{"sort_order":"SIDEWAYS"})"})
-    CHECK(ranged(c, none).body.find(R"("kvs":[{"key":"YQ==")") != std::string::npos);
+    CHECK(ranged(c, none).body.contains(R"("kvs":[{"key":"YQ==")"));
   const auto sideways = ranged(c, R"("sort_order":"SIDEWAYS")");
   CHECK(sideways.http == "400");
   const std::string why = R"("unknown value \"SIDEWAYS\" for enum etcdserverpb.RangeRequest_SortOrder")";
@@ -121,8 +121,8 @@ TEST_CASE("json: enumerators") {
   const auto nested =
       ask("/v3/kv/txn", R"({"success":[{"request_txn":{"compare":[{"key":"YQ=="},{"key":"YQ==","result":"LIKE"}]}}]})");
   CHECK(nested.http == "400");
-  CHECK(nested.body.find(R"(\"LIKE\" for enum etcdserverpb.Compare_CompareResult)") != std::string::npos);
+  CHECK(nested.body.contains(R"(\"LIKE\" for enum etcdserverpb.Compare_CompareResult)"));
   const auto filtered = ask("/v3/watch", R"({"create_request":{"key":"YQ==","filters":["NOPUT","NOTHING"]}})");
   CHECK(filtered.http == "400");
-  CHECK(filtered.body.find("WatchCreateRequest_FilterType") != std::string::npos);
+  CHECK(filtered.body.contains("WatchCreateRequest_FilterType"));
 }

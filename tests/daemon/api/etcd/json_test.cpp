@@ -56,7 +56,7 @@ class json_client {
 };
 
 bool has(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 node_rig::options impatient(std::size_t loops) {

@@ -191,5 +191,5 @@ TEST_CASE("lease: its keys are listed as far as the client's memory allows") {
   r.set_keys(true);
   const auto refused = s.client.call("/etcdserverpb.Lease/LeaseTimeToLive", r);
   CHECK(refused.code == "8");
-  CHECK(refused.text.find("limits.client_queue_bytes_max") != std::string::npos);
+  CHECK(refused.text.contains("limits.client_queue_bytes_max"));
 }

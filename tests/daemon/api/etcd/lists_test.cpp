@@ -72,7 +72,7 @@ std::string posted(const node_rig& rig, std::string_view path, std::string_view 
   REQUIRE(c.closed_within(30s, &said));
   const std::size_t head = said.find("\r\n\r\n") + 4;
   CHECK_MESSAGE(said.starts_with("HTTP/1.1 200 "), said.substr(0, 200));
-  const bool chunked = said.substr(0, head).find("Transfer-Encoding: chunked") != std::string::npos;
+  const bool chunked = said.substr(0, head).contains("Transfer-Encoding: chunked");
   return chunked ? joined_chunks(std::string_view(said).substr(head)) : said.substr(head);
 }
 
@@ -327,7 +327,7 @@ TEST_CASE("lists: an answer of more than 2 GiB is refused and keeps no revision"
   for (int i = 0; i < 128; ++i) *t.add_success()->mutable_request_range() = list_of("k");
   const auto refused = s.client.call(txn_path, t);
   CHECK(refused.code == "8");
-  CHECK(refused.text.find("larger than max") != std::string::npos);
+  CHECK(refused.text.contains("larger than max"));
   const auto put = s.client.call(kv_put, put_request("k", "new")).as<pb::PutResponse>();
   pb::CompactionRequest compact;
   compact.set_revision(put.header().revision());
@@ -350,7 +350,7 @@ TEST_CASE("lists: over HTTP/1.0 and a WebSocket") {
   raw_connection old(at(s.rig));
   REQUIRE(old.send("POST /v3/kv/range HTTP/1.0\r\nContent-Length: " + std::to_string(ask.size()) + "\r\n\r\n" + ask));
   REQUIRE(old.closed_within(30s, &said));
-  CHECK(said.find("Transfer-Encoding") == std::string::npos);
+  CHECK(!said.contains("Transfer-Encoding"));
   look(said.substr(said.find("\r\n\r\n") + 4));
 
   raw_connection socket(at(s.rig));
@@ -435,7 +435,7 @@ TEST_CASE("lists: a client that reads nothing gets an error when memory is short
   for (std::size_t i = 0; i < streams.size(); ++i) {
     const auto a = deaf[i / 2]->wait(streams[i], 20s);
     if (a.ok()) continue;
-    if (a.code == "8") CHECK(a.text.find("does not read") != std::string::npos);
+    if (a.code == "8") CHECK(a.text.contains("does not read"));
     cut_off += a.code == "8" ? 1 : 0;
   }
   CHECK(cut_off != 0);

@@ -51,7 +51,7 @@ TEST_CASE("grpc: calls that last may take a part of a connection's streams, and 
   CHECK(w.client.silent(all[1], a_while));
   const auto refused = w.client.wait(w.client.begin(watch_path, grpc_client::framed(create("k")), {}, false));
   CHECK(refused.code == "8");
-  CHECK(refused.text.find("limits.streams_per_connection_max") != std::string::npos);
+  CHECK(refused.text.contains("limits.streams_per_connection_max"));
   std::vector<std::int32_t> puts;
   for (int i = 0; i < 100; ++i) puts.push_back(w.client.begin(kv_put, grpc_client::framed(put_request("x", "1"))));
   for (const std::int32_t s : puts) REQUIRE(w.client.wait(s).ok());

@@ -207,7 +207,7 @@ TEST_CASE("etcd lock and election: a call that cannot watch those before it ends
     REQUIRE(r.client.wait(r.lock("n", 0x4d)).ok());
     const auto refused = r.client.wait(r.client.begin(m == &l ? lock_path : campaign_path, grpc_client::framed(*m)));
     CHECK(refused.code == "2");
-    CHECK_MESSAGE(refused.text.find("the watches of all clients") != std::string::npos, refused.text);
+    CHECK_MESSAGE(refused.text.contains("the watches of all clients"), refused.text);
     CHECK(comes_true([&] { return r.count("n/", "n0") == 1; }));
   }
 }
@@ -324,7 +324,7 @@ TEST_CASE("etcd snapshot: taken, sent with its digest, and as long as it says") 
     CHECK(r.client.wait(stream).ok());
     CHECK(all.size() % 512 == 32);
     CHECK(all.substr(16, 4) == "\xed\xda\x0c\xed"); // bbolt's magic
-    CHECK(all.find(std::string(700'000, 'v')) != std::string::npos);
+    CHECK(all.contains(std::string(700'000, 'v')));
   }
 }
 

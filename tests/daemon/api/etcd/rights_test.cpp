@@ -38,7 +38,7 @@ std::string refusal_in(bool json, rights_rig& r, method m, const std::string& ke
   if (!a.closed) r.client.reset(id);
   for (const std::string_view refusal : {permission_denied, user_needed, bad_token}) {
     const std::string in_watch = (json ? "" : " desc = ") + std::string(refusal);
-    if (a.text == refusal || a.body.find(in_watch) != std::string::npos) return std::string(refusal);
+    if (a.text == refusal || a.body.contains(in_watch)) return std::string(refusal);
   }
   return {};
 }

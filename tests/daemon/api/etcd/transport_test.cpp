@@ -154,12 +154,12 @@ TEST_CASE("transport: a call that needs a leader") {
   const auto over_http2 = c.wait(c.begin("/v3/kv/range", R"({"key":"aw==","serializable":true})",
                                          {{"content-type", "application/json"}, {"grpc-metadata-hasleader", "true"}}));
   CHECK(over_http2.http == "503");
-  CHECK(over_http2.body.find("etcdserver: no leader") != std::string::npos);
+  CHECK(over_http2.body.contains("etcdserver: no leader"));
   // Watches are patient: an election may be under way.
   check("/etcdserverpb.Watch/Watch", watch_of("k"), false);
   const std::string said = said_in_json(alone, "/v3/watch", R"({"create_request":{"key":"YQ=="}})",
                                         "Grpc-Metadata-Hasleader: true", "etcdserver: no leader");
-  CHECK(said.find(R"({"error":{"grpc_code":14,"http_code":503,)") != std::string::npos);
+  CHECK(said.contains(R"({"error":{"grpc_code":14,"http_code":503,)"));
   CHECK(c.call(range_call, get, {{"hasleader", "false"}}).ok());
   for (const grpc_client::headers& patient : {grpc_client::headers(), grpc_client::headers{{"hasleader", "false"}}}) {
     const std::int32_t id = c.begin("/etcdserverpb.Watch/Watch", grpc_client::framed(watch_of("k")), patient, false);

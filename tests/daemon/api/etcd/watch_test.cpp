@@ -238,7 +238,7 @@ TEST_CASE("watch: the memory for watches is bounded") {
   for (int i = 0; i < 3; ++i) CHECK(w.ask(s, create(large + std::to_string(i))).canceled() == false);
   const auto refused = w.ask(s, create(large + "3"));
   CHECK(refused.canceled());
-  CHECK(refused.cancel_reason().find("as much memory") != std::string::npos);
+  CHECK(refused.cancel_reason().contains("as much memory"));
   CHECK(w.ask(s, cancel(0)).canceled());
   CHECK(w.ask(s, create(large + "3")).canceled() == false);
 }

@@ -70,7 +70,7 @@ TEST_CASE("a file with the right digest replaces a damaged snapshot only if it l
   REQUIRE(forged->finish().has_value());
 
   CHECK(objection("/sound").empty());
-  CHECK(objection("/forged").find("no state in front") != std::string::npos);
+  CHECK(objection("/forged").contains("no state in front"));
 }
 
 } // namespace quorumd::test

@@ -142,7 +142,7 @@ TEST_CASE("an entry that this version does not know stops the state machine") {
   }
   CHECK_FALSE(m.apply(unknown));
   CHECK(m.state.why_stopped().find("entry 2 of the log (term 3)") == 0);
-  CHECK(m.state.why_stopped().find(what) != std::string::npos);
+  CHECK(m.state.why_stopped().contains(what));
   CHECK(m.state.applied() == log_index(1));
   CHECK(m.state.store().content_hash() == before);
   CHECK(m.state.members() == membership());

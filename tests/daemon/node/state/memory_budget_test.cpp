@@ -43,7 +43,7 @@ TEST_CASE("memory budget: history makes puts wait, and only keys refuse them") {
   CHECK_FALSE(r.budget.must_wait(0));
   r.budget.resized(10 * r.mib, 40 * r.mib);
   CHECK_FALSE(r.budget.must_wait(0));
-  CHECK(r.budget.objection().find("40 MiB that n1 can hold") != std::string::npos);
+  CHECK(r.budget.objection().contains("40 MiB that n1 can hold"));
 }
 
 TEST_CASE("memory budget: history also yields to the volume, which counts values at their full size") {

@@ -33,7 +33,7 @@ TEST_CASE("store quota: without one everything fits; with one, what exceeds it d
   CHECK(quota_objection(r.state.store(), std::uint64_t{1} << 40).empty());
   r.set();
   CHECK(quota_objection(r.state.store(), quota_rig::limit / 2).empty());
-  CHECK(quota_objection(r.state.store(), quota_rig::limit + 1).find("storage.quota_bytes") != std::string::npos);
+  CHECK(quota_objection(r.state.store(), quota_rig::limit + 1).contains("storage.quota_bytes"));
 }
 
 // Frequent changes around the limit must not fill the log of events.

@@ -121,7 +121,7 @@ TEST_CASE("the data directory of a removed member is void once the change is ove
   CHECK(m.change(change_to(8, voting({1, 2}), named({1, 2, 3}))));
   CHECK(m.is_void(incarnation(30)));
   CHECK_FALSE(m.recorded(node_id(3)));
-  CHECK(m.objection(node_id(3), incarnation(30))->find("--join") != std::string::npos);
+  CHECK(m.objection(node_id(3), incarnation(30))->contains("--join"));
   CHECK_FALSE(m.roster().records.contains(node_id(3)));
 
   // If the member is added again, it may come with another directory, and then only with that one.
@@ -130,7 +130,7 @@ TEST_CASE("the data directory of a removed member is void once the change is ove
   CHECK_FALSE(m.recorded(node_id(3)));
   CHECK(m.record(membership::encode(node_id(3), incarnation(31))));
   CHECK(m.recorded(node_id(3)) == incarnation(31));
-  CHECK(m.objection(node_id(3), incarnation(32))->find("quorumd member replace n3") != std::string::npos);
+  CHECK(m.objection(node_id(3), incarnation(32))->contains("quorumd member replace n3"));
   membership copy;
   CHECK(copy.restore(m.encode()));
   CHECK(copy == m);
@@ -245,6 +245,6 @@ TEST_CASE("a member's record is written completely or not at all") {
   for (const auto& [name, address] : {lengths(256, 300), lengths(9, 65'536), lengths(9, 65'510)}) {
     CHECK(coro::test::last_words([&, n = name, a = address] {
             (void)written(n, a);
-          }).find("a member's record has room for its texts") != std::string::npos);
+          }).contains("a member's record has room for its texts"));
   }
 }

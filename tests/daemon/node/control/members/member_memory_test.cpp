@@ -31,7 +31,7 @@ TEST_CASE("member memory: the smallest voter with data sets the capacity") {
   CHECK(budget.must_wait(2000));
   members.members.voters = {n1, n2};
   memory.maintain(now, members);
-  CHECK(budget.objection().find("that n2 can hold") != std::string::npos);
+  CHECK(budget.objection().contains("that n2 can hold"));
 
   SUBCASE("until keys are deleted") {
     budget.resized(1000, 999);

@@ -20,7 +20,7 @@ TEST_CASE("a timetable needs known time zones, a member that can lead, and membe
   w.meet(n2, wire::feature_witnesses);
   CHECK(set("07:00-19:00 UTC=80") == "n2 runs a version that knows no timetables: upgrade it first");
   w.meet(n2, wire::feature_timetables);
-  CHECK(set("07:00-19:00 Mars/Tharsis=80").find("the time zone Mars/Tharsis is unknown") != std::string::npos);
+  CHECK(set("07:00-19:00 Mars/Tharsis=80").contains("the time zone Mars/Tharsis is unknown"));
   CHECK(set("at noon").starts_with("n1: expected [DAYS]"));
   CHECK(record.timetable.empty());
   CHECK(set("07:00-19:00 UTC=80").empty());

@@ -41,7 +41,7 @@ TEST_CASE("membership guard: a node that was removed refuses requests first, and
   CHECK(r.ended.reasons.empty());
   CHECK_FALSE(r.guard.maintain(70));
   REQUIRE(r.ended.reasons.size() == 1);
-  CHECK(r.ended.reasons[0].find("quorumd member add n1=HOST:PORT") != std::string::npos);
+  CHECK(r.ended.reasons[0].contains("quorumd member add n1=HOST:PORT"));
 }
 
 TEST_CASE("membership guard: a node that has a leader is a member, whatever a stranger says") {

@@ -17,7 +17,7 @@ void objects(std::string_view words, void (*change)(charter&)) {
   charter c = test::toy_charter();
   change(c);
   const std::string why = objection_to(c);
-  CHECK_MESSAGE(why.find(words) != std::string::npos, why, " lacks: ", std::string(words));
+  CHECK_MESSAGE(why.contains(words), why, " lacks: ", std::string(words));
   CHECK_FALSE(decode_charter(encode(c)).has_value());
 }
 

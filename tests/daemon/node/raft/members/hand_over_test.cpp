@@ -16,7 +16,7 @@ constexpr coro::time_point first_asked{std::chrono::hours(1)};
 /// The first of 2, 3 and 4 that is not named.
 node_id first_but(std::span<const node_id> except) {
   for (const std::uint64_t n : {2, 3, 4})
-    if (std::find(except.begin(), except.end(), node_id(n)) == except.end()) return node_id(n);
+    if (!std::ranges::contains(except, node_id(n))) return node_id(n);
   return {};
 }
 

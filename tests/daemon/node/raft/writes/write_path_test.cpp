@@ -251,8 +251,7 @@ TEST_CASE("write path: writes beyond the store's quota are refused, and then the
   while (r.commit_turn()) r.compact_all(); // a new key leaves a little history too
   const answers all = r.client.heard();
   REQUIRE(all.size() == count);
-  CHECK(std::ranges::count_if(
-            all, [](const std::string& a) { return a.find("the store holds") != std::string::npos; }) >= 2);
+  CHECK(std::ranges::count_if(all, [](const std::string& a) { return a.contains("the store holds"); }) >= 2);
   CHECK(r.quota.is_full()); // the alarm
   CHECK(r.state.store().stored_bytes() < quota + quota / 20);
   CHECK(r.failures_counted == 0);
@@ -348,7 +347,7 @@ TEST_CASE("write path: a transaction whose copies exceed the memory is refused")
   }
   const answers all = r.client.heard();
   REQUIRE(all.size() == 2);
-  CHECK(all[0].find("would copy 12 MiB") != std::string::npos);
+  CHECK(all[0].contains("would copy 12 MiB"));
   CHECK(all[1] == "wrote 0");
 }
 

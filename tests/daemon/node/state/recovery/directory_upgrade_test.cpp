@@ -94,7 +94,7 @@ TEST_CASE("a data directory of the first version is upgraded once, and its earli
   REQUIRE_MESSAGE(kept.has_value(), kept.error().message());
   REQUIRE(*kept == "/data/before-upgrade");
   const std::string now = contents(*files);
-  CHECK_MESSAGE(now.find("snapshot at") != std::string::npos, now);
+  CHECK_MESSAGE(now.contains("snapshot at"), now);
   CHECK_FALSE(upgrade(*files)->has_value());
 
   // The old files are a complete data directory of the first version, so it is possible to go back and to upgrade
@@ -145,7 +145,7 @@ TEST_CASE("an upgrade without room changes nothing and reports the reason") {
   const auto refused = upgrade(*files);
   REQUIRE(refused.has_error());
   CHECK(refused.error().code == storage::error_code::no_space);
-  CHECK(refused.error().detail.find("nothing in it has changed") != std::string::npos);
+  CHECK(refused.error().detail.contains("nothing in it has changed"));
   CHECK(files->exists("/data/identity"));
   files->set_capacity(UINT64_MAX);
   REQUIRE(upgrade(*files)->has_value());

@@ -38,10 +38,9 @@ wire::local_identity member(std::uint64_t id, const std::string& name, std::vect
   self.id = node_id(id);
   self.name = name;
   self.cluster_name = "c";
-  self.members = members.empty() ? std::vector<wire::member>{{node_id(n1), "n1", "h1:1"},
-                                                             {node_id(n2), "n2", "h2:1"},
-                                                             {node_id(n3), "n3", "h3:1"}}
-                                 : std::move(members);
+  if (members.empty())
+    members = {{node_id(n1), "n1", "h1:1"}, {node_id(n2), "n2", "h2:1"}, {node_id(n3), "n3", "h3:1"}};
+  self.members = std::move(members);
   return self;
 }
 
@@ -248,13 +247,13 @@ TEST_CASE("a restore to an earlier revision omits later changes") {
     coro::system_entropy entropy;
     const auto refused = restore_snapshot(files, entropy, path, plan, {});
     REQUIRE(refused.has_error());
-    CHECK(refused.error().message().find("holds the revisions 3 to 6") != std::string::npos);
+    CHECK(refused.error().message().contains("holds the revisions 3 to 6"));
   }
   plan.state = {.as_of = {}, .raise = UINT64_MAX};
   coro::system_entropy entropy;
   const auto beyond = restore_snapshot(files, entropy, path, plan, {});
   REQUIRE(beyond.has_error());
-  CHECK(beyond.error().message().find("beyond the largest") != std::string::npos);
+  CHECK(beyond.error().message().contains("beyond the largest"));
 }
 
 TEST_CASE("a restored cluster may start with a higher revision and without history") {
@@ -323,7 +322,7 @@ TEST_CASE("a restore needs an empty directory") {
   other.data_dir = "/other";
   const auto full = restore_snapshot(files, entropy, path, other, {});
   REQUIRE(full.has_error());
-  CHECK(full.error().message().find("notes.txt") != std::string::npos);
+  CHECK(full.error().message().contains("notes.txt"));
   CHECK_FALSE(files.list("/other/snapshots").has_value());
 }
 
@@ -336,7 +335,7 @@ TEST_CASE("a survivor becomes the only member and keeps its whole log") {
   CHECK(before.last_term == term(3));
   CHECK_FALSE(before.roster.index);
 
-  CHECK(force(files, "").find("--peer") != std::string::npos); // its address is unknown
+  CHECK(force(files, "").contains("--peer")); // its address is unknown
   CHECK(look(files).identity == before.identity);
   REQUIRE(force(files).empty());
   const directory_contents after = look(files);
@@ -359,7 +358,7 @@ TEST_CASE("a member that was removed or replaced cannot start a new cluster") {
   make_log(files, 3, 3,
            {members_entry(4, {.voters = {node_id(n2), node_id(n3)}, .outgoing = {}, .learners = {}}, two)});
   const directory_contents before = look(files);
-  CHECK(force(files).find("removed or replaced") != std::string::npos);
+  CHECK(force(files).contains("removed or replaced"));
   CHECK(look(files).identity == before.identity);
 
   memory_files replaced;
@@ -376,7 +375,7 @@ TEST_CASE("a member that was removed or replaced cannot start a new cluster") {
                                 mine)},
       .commit = {}};
   REQUIRE(storage::append_to_log(replaced, data + "/wal", small_log(), entropy, {}, {&w, 1}).has_value());
-  CHECK(force(replaced).find("removed or replaced") != std::string::npos);
+  CHECK(force(replaced).contains("removed or replaced"));
 }
 
 // An interruption loses nothing of the log, and a repetition completes the recovery.

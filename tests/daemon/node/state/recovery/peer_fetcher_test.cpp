@@ -146,7 +146,7 @@ TEST_CASE("a member without the entry is asked once, and the search ends soon if
     const auto fetched = b.fetch(other.address());
     REQUIRE(fetched.has_error());
     CHECK(fetched.error().code == storage::error_code::not_found);
-    CHECK(fetched.error().message().find(why) != std::string::npos);
+    CHECK(fetched.error().message().contains(why));
     CHECK(other.asked == asked);
     CHECK_FALSE(b.repaired());
   };
@@ -166,7 +166,7 @@ TEST_CASE("the search waits for the other members while there are too few for a 
   const auto fetched = b.fetch(other.address(), brief, true);
   CHECK(std::chrono::steady_clock::now() - began >= nobody);
   REQUIRE(fetched.has_error());
-  CHECK(fetched.error().message().find("n2: it left") != std::string::npos);
+  CHECK(fetched.error().message().contains("n2: it left"));
   CHECK(other.asked == 1);
 }
 
@@ -176,7 +176,7 @@ TEST_CASE("the search for lost entries ends if no member can be asked") {
   const auto fetched = b.fetch("127.0.0.1:1");
   REQUIRE(fetched.has_error());
   CHECK(fetched.error().code == storage::error_code::io);
-  CHECK(fetched.error().message().find("start the others first") != std::string::npos);
+  CHECK(fetched.error().message().contains("start the others first"));
   CHECK_FALSE(b.repaired());
 }
 
@@ -189,5 +189,5 @@ TEST_CASE("the search for a snapshot ends if no member sends one") {
   const auto fetched = peers.fetch_snapshot({b.files, "snapshots", cluster_id(1), in_group}, log_index(5), nullptr);
   REQUIRE(fetched.has_error());
   CHECK(fetched.error().code == storage::error_code::not_found);
-  CHECK(fetched.error().message().find("no member sent a snapshot") != std::string::npos);
+  CHECK(fetched.error().message().contains("no member sent a snapshot"));
 }

@@ -143,7 +143,7 @@ TEST_CASE("a chunk that cannot be decompressed is corrupt, and does not change t
   const auto refused = write_chunk(*receiver, t.unpacker, bad);
   REQUIRE(refused.has_error());
   CHECK(refused.error().code == storage::error_code::corrupt);
-  CHECK(refused.error().message().find("offset 8192") != std::string::npos);
+  CHECK(refused.error().message().contains("offset 8192"));
   CHECK(receiver->received() == chunk_bytes);
   CHECK(write_chunk(*receiver, t.unpacker, t.chunk_at(chunk_bytes, true)).has_value());
 }

@@ -151,7 +151,7 @@ TEST_CASE("a section of a later version stops the load") {
     const auto built = build({s.state, s.who, later, s.records});
     REQUIRE_FALSE(built.has_value());
     CHECK(built.error().code == storage::error_code::version);
-    CHECK(built.error().message().find("77") != std::string::npos);
+    CHECK(built.error().message().contains("77"));
   }
 }
 
