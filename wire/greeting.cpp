@@ -1,5 +1,7 @@
 #include "wire/greeting.hpp"
 
+#include "wire/stray_http.hpp"
+
 #include <boost/asio/error.hpp>
 #include <boost/system/system_error.hpp>
 
@@ -93,6 +95,10 @@ coro::task<greeting::heard> greeting::listen_unguarded() {
     const std::span<std::byte> room = reader_.prepare();
     const boost::system::result<std::size_t> got = stream_->read_some(room);
     if (got) {
+      if (reader_.pending_bytes() == 0 && speaks_http(room.first(*got))) {
+        const std::string answer = http_refusal("this port is for members. Clients use listen.client\r\n");
+        (void)stream_->write_some(std::as_bytes(std::span(answer)));
+      }
       reader_.commit(*got);
     } else if (coro::would_block(got.error())) {
       coro::task<void> ready = stream_->readable();

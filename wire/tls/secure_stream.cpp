@@ -2,6 +2,7 @@
 
 #include "coro/task_group.hpp"
 #include "wire/host_names.hpp"
+#include "wire/stray_http.hpp"
 #include "wire/tls/chain_rules.hpp"
 #include "wire/tls/culprits.hpp"
 #include "wire/tls/error.hpp"
@@ -32,15 +33,6 @@ constexpr std::size_t write_bytes_max = std::size_t{128} * 1024;
 constexpr std::size_t answers_bytes_max = std::size_t{64} * 1024;
 /// The first byte of every TLS connection.
 constexpr std::byte handshake_record{0x16};
-
-bool speaks_http(std::span<const std::byte> first) {
-  const std::string_view text(reinterpret_cast<const char*>(first.data()), first.size());
-  return text.starts_with("GET ") || text.starts_with("POST ") || text.starts_with("PUT ") || text.starts_with("HEAD ");
-}
-
-constexpr std::string_view answer_to_http = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\n"
-                                            "Content-Length: 37\r\nConnection: close\r\n\r\n"
-                                            "this port expects TLS: use https://\r\n";
 
 /// Records of one write_some(), for the moment between OpenSSL and the socket. One a thread: the memory stays warm.
 wire::byte_buffer& records_of_this_thread() {
@@ -156,7 +148,7 @@ secure_stream::secure_stream(coro::loop& l, std::unique_ptr<coro::stream> below,
   expect_host(ssl_, &options_.host);
   // RFC 6066 allows neither an address nor a dot at the end.
   const std::string name = options_.host.substr(0, options_.host.find_last_not_of('.') + 1);
-  if (!wire::is_ip_address(name) && name.find('\0') == std::string::npos) SSL_set_tlsext_host_name(ssl_, name.c_str());
+  if (!wire::is_ip_address(name) && !name.contains('\0')) SSL_set_tlsext_host_name(ssl_, name.c_str());
 }
 
 secure_stream::~secure_stream() {
@@ -344,7 +336,10 @@ error_code secure_stream::look_at_first_bytes() {
     state_ = state::plain;
     return {};
   }
-  if (speaks_http(in_.bytes())) (void)below_->write_some(std::as_bytes(std::span(answer_to_http)));
+  if (wire::speaks_http(in_.bytes())) {
+    const std::string answer = wire::http_refusal("this port expects TLS: use https://\r\n");
+    (void)below_->write_some(std::as_bytes(std::span(answer)));
+  }
   return make_error_code(errc::plain_bytes);
 }
 

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <string>
+#include <string_view>
+
+/// The answer of a port that gets a plain HTTP request, and expects TLS or the members' protocol.
+namespace quorumd::wire {
+
+/// By this header, a standby tells quorumd's port for members from etcd's. It needs no certificate for that.
+inline constexpr std::string_view own_server_header = "\r\nServer: quorumd\r\n";
+
+[[nodiscard]] inline bool speaks_http(std::span<const std::byte> first) {
+  const std::string_view text(reinterpret_cast<const char*>(first.data()), first.size());
+  return text.starts_with("GET ") || text.starts_with("POST ") || text.starts_with("PUT ") || text.starts_with("HEAD ");
+}
+
+[[nodiscard]] inline std::string http_refusal(std::string_view why) {
+  return "HTTP/1.1 400 Bad Request" + std::string(own_server_header) +
+         "Content-Type: text/plain\r\nContent-Length: " + std::to_string(why.size()) + "\r\nConnection: close\r\n\r\n" +
+         std::string(why);
+}
+
+} // namespace quorumd::wire
