@@ -378,6 +378,10 @@ class Limits(StandbyTest):
         eventually(lambda: "is full" in "".join(state(target)["blockers"]) and state(target)["lag_ms"] > 6000)
         self.assertGreater(state(target)["lag_revisions"], 0)
         self.refuses(standby(target, "promote", "--force"), 2, "the source still answers")
+        held = state(target)
+        a.compact(a.write(put(b"a")))
+        eventually(lambda: "keeps the old one" in "".join(state(target)["blockers"]))
+        self.assertEqual(len(keys_at(target.client(), held["revision"])), held["keys"])
         a.write(delete(b"large/", b"large0"))
         a.compact(a.write(put(b"a")))
         self.assert_exact(source, target)
@@ -404,6 +408,19 @@ class Limits(StandbyTest):
         a.write(delete(b"k/", b"k0"))
         self.assertEqual(reaches(target, since + 1)["keys"], 0)
 
+    def test_a_full_standby_with_leases_follows_deletions_and_is_promoted(self):
+        source, target, a = self.small_pair()
+        lease = lock(a, 0, 300)
+        for n in range(5):
+            a.write(put(b"large/%d" % n, os.urandom(1_000_000)))
+        self.end(self.following(source, target))
+        quorumd("--endpoint", target.url(), "settings", "history.bytes_max=1MiB", "storage.quota_bytes=3MiB")
+        self.replicator(source, target)
+        eventually(lambda: state(target)["verified_revision"] and state(target)["replicator"])
+        reaches(target, a.write(delete(b"large/0")))
+        self.promote(source, target)
+        self.assertEqual(target.client().lease(lease)[0], 300)
+
     def test_the_longest_keys_are_verified(self):
         source, target = self.pair()
         for key in (b"a", b"b", b"c"):
@@ -419,6 +436,9 @@ class Limits(StandbyTest):
             source.client().write(put(b"large", bytes(size)))
             eventually(lambda c=target, text=text: text in "".join(state(c)["blockers"]))
             self.assertEqual(state(target)["keys"], 1)
+        source.client().compact(source.client().write(put(b"b")))
+        eventually(lambda: "a value of the source is too large" in "".join(state(target)["blockers"]))
+        self.assertEqual(state(target)["keys"], 1)
 
 
 class Users(StandbyTest):
@@ -515,6 +535,68 @@ class Promotion(StandbyTest):
             watcher.recv(1000)
             run(standby(target, "promote", f"--stop-source=kill {source.processes[0].pid}"))
             self.assertRaises(grpc.RpcError, a.pairs)
+
+    def test_only_etcds_port_for_members_tells_whether_it_has_stopped(self):
+        for is_secure in (False, True):
+            source, target = self.cluster(ETCD), self.cluster(AS_ETCD).start()
+            if is_secure:
+                source.secure()
+            source.start().ctl("put", "a", "1")
+            access = [option.replace("--", "--from-") for option in source.access]
+            running = self.following(source, target, *access, revision=2)
+            self.begin_promotion(target)
+            self.assertIn(source.address(0, 1), run(standby(target, "status")).stdout)
+            self.end(running)
+            # quorumd has the client port, as a rule of the firewall would give it, and etcd runs on.
+            source.kill(0)
+            source.launch(0, "--listen-client-urls", source.url(0, 2))
+            source.wait_ready(0)
+            heir = self.cluster(AS_ETCD, flags=source.flags)
+            heir.scheme = source.scheme
+            heir.launch(0, "--listen-client-urls", source.url(), "--advertise-client-urls", source.url())
+            heir.wait_ready(0)
+            running = self.replicator(source, target, *access)
+            eventually(lambda c=target: (s := state(c))["state"] != "awaits_stop" or s["replicator"] and s["lag_ms"] > 6000)
+            self.assertEqual(state(target)["state"], "awaits_stop")
+            # Now it has both ports, as when etcd's IP address has moved.
+            self.end(running)
+            source.kill(0)
+            heir.kill(0)
+            heir.launch(0, "--listen-client-urls", source.url(), "--advertise-client-urls", source.url(),
+                        "--listen-peer-urls", source.url(0, 1))
+            heir.wait_ready(0)
+            self.replicator(source, target, *access)
+            eventually(lambda c=target: state(c)["state"] == "promoted")
+
+    def test_an_abort_does_not_take_the_standby_for_its_source(self):
+        source, target = self.pair()
+        source.client().write(put(b"a"))
+        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+        running = self.following(line, target, revision=2)
+        self.begin_promotion(target)
+        self.end(running)
+        line.to = target.ip, target.port
+        running = self.replicator(line, target)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            aborting = pool.submit(run, standby(target, "promote", "--abort"), check=False)
+            self.assertIn("perhaps this one", running.communicate(timeout=PATIENCE)[1])
+            self.assertEqual(state(target)["state"], "aborting")
+            self.replicator(source, target)
+            self.assertEqual(aborting.result().returncode, 0)
+        source.client().write(put(b"x"))
+
+    def test_users_that_change_too_late_are_reported(self):
+        source, target = self.pair()
+        for line in ("user add root:sesame", "user grant-role root root", "put a 1", "auth enable"):
+            source.ctl(*line.split(" "))
+        self.replicator(source, target, "--from-user=root:sesame")
+        root = ("--user", "root:sesame")
+        reaches(target, 2, *root)
+        self.begin_promotion(target, *root)
+        source.ctl(*root, "user", "passwd", "root", "--interactive=false", stdin="other\n")
+        eventually(lambda: "latest users were not copied" in (state(target, *root)["trouble"] or ""))
+        source.kill(0)
+        self.assertIn("latest users", eventually(lambda: (s := state(target, *root))["state"] == "promoted" and s)["trouble"])
 
     def test_a_lifted_fence_aborts_it_although_a_log_in_is_slow(self):
         source, target = self.cluster(ETCD, flags=["--bcrypt-cost=12"]).start(), self.cluster(AS_ETCD).start()

@@ -5,6 +5,7 @@ import hashlib
 import json
 import pathlib
 import subprocess
+from typing import cast
 from typing import Any
 
 import judges
@@ -25,6 +26,9 @@ ALL_KEYS = {"key": b"\0", "range_end": b"\0", "serializable": True}
 class OneMember(Cluster):
     def program(self) -> tuple[str, ...]:
         return (*DIES_WITH_PARENT, QUORUMD)
+
+    def process(self) -> "subprocess.Popen[bytes]":
+        return cast("subprocess.Popen[bytes]", self.processes[0])
 
 
 def digest_of_keys(channel: Channel, revision: int) -> str:
@@ -96,7 +100,7 @@ class Standby:
 
     def _supervise(self) -> None:
         """As a unit of systemd does."""
-        if (code := self._cluster.processes[0].poll()) is not None:
+        if (code := self._cluster.process().poll()) is not None:
             raise self._situation.abandon(f"a standby ends with exit code {code}", self._cluster.log(0)[-600:])
         code = self._replicator.poll() if self._replicator else 0
         if code == STOPPED_EXIT_CODE:
@@ -109,7 +113,7 @@ class Standby:
                                                     stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def _judge_memory(self) -> None:
-        if verdict := judges.memory_verdict(peak_bytes(self._cluster.processes[0].pid), self._situation.plan.memory, False):
+        if verdict := judges.memory_verdict(peak_bytes(self._cluster.process().pid), self._situation.plan.memory, False):
             self._situation.report(f"as a standby, {verdict}")
         if self._replicator and (peak := peak_bytes(self._replicator.pid)) > REPLICATOR_BYTES_MOST:
             self._situation.report(f"a replicator takes {peak // MIB} MiB", self._said())

@@ -33,10 +33,14 @@ struct outcome {
 };
 
 [[nodiscard]] inline bool mentions(const grpc_status& s, std::string_view part) {
-  return s.text.find(part) != std::string::npos;
+  return s.text.contains(part);
 }
 [[nodiscard]] inline bool is_denied(const grpc_status& s) {
   return s.code == grpc_code::permission_denied || mentions(s, "permission denied");
+}
+/// For a call whose own arguments are valid: the log-in has failed, or the user lacks the right.
+[[nodiscard]] inline bool refuses_user(const grpc_status& s) {
+  return is_denied(s) || s.code == grpc_code::unauthenticated || s.code == grpc_code::invalid_argument;
 }
 [[nodiscard]] inline bool is_too_large(const grpc_status& s) {
   return mentions(s, "too large") || mentions(s, "larger than max");

@@ -24,6 +24,10 @@ constexpr int fetch_pause_factor = 19;
 /// A member may take long to make a snapshot.
 constexpr auto snapshot_silence_max = 5min;
 
+struct refused_user : failure {
+  using failure::failure;
+};
+
 /// Writes the source's snapshot into the file. False: the user may not copy it.
 bool download(const mirror::side& from, storage::file& into, const std::stop_token& stop) {
   mirror::remote source(from);
@@ -65,20 +69,15 @@ kv::steps::set_accounts step_for(const std::vector<kv::account_item>& items) {
   using item = kv::account_item;
   kv::steps::set_accounts step;
   const auto add = [&step](auto command) { step.commands.push_back({command}); };
-  const overloaded translate{[&](const item::role& r) { add(kv::add_role{r.name}); },
-                             [&](const item::permission& p) {
-                               add(kv::grant_permission{p.role, {p.type, p.key, p.range_end}});
-                             },
-                             [&](const item::user& u) {
-                               add(kv::add_user{u.name, u.password});
-                             },
-                             [&](const item::grant& g) {
-                               add(kv::grant_role{g.user, g.role});
-                             },
-                             [&](const item::status& s) {
-                               if (s.enabled) add(kv::enable_auth{});
-                             },
-                             [](const item::token&) {}};
+  const overloaded translate{
+      [&](const item::role& r) { add(kv::add_role{r.name}); },
+      [&](const item::permission& p) { add(kv::grant_permission{p.role, {p.type, p.key, p.range_end}}); },
+      [&](const item::user& u) { add(kv::add_user{u.name, u.password}); },
+      [&](const item::grant& g) { add(kv::grant_role{g.user, g.role}); },
+      [&](const item::status& s) {
+        if (s.enabled) add(kv::enable_auth{});
+      },
+      [](const item::token&) {}};
   for (const item& i : items) std::visit(translate, i.what);
   return step;
 }
@@ -134,6 +133,7 @@ std::optional<account_copy::fingerprint> account_copy::look(mirror::remote& sour
        {has_revision ? asked : mirror::grpc_status(), source.attempt("Auth/UserList", pb::AuthUserListRequest(), users),
         source.attempt("Auth/RoleList", pb::AuthRoleListRequest(), roles)}) {
     if (mirror::is_denied(s)) return std::nullopt;
+    if (mirror::refuses_user(s)) throw refused_user(source.name() + ": " + s.text);
     if (s.code != mirror::grpc_code::ok) throw failure(source.name() + ": " + s.text);
   }
   const bool is_empty = users.users().empty() && roles.roles().empty();
@@ -150,11 +150,13 @@ void account_copy::fetch_if_changed() {
   std::optional<fingerprint> seen;
   try {
     seen = look(source);
+  } catch (const refused_user& why) {
+    return fail(why);
   } catch (const failure&) {
     return; // it is stopping
   }
-  if (seen && (seen->is_empty ? 0 : seen->hash) != target_.notes().accounts())
-    begin_fetch(seen->is_empty ? 0 : seen->hash);
+  if (!seen) return fail(failure("the replicator's user has lost the role root"));
+  if (const std::uint64_t hash = seen->is_empty ? 0 : seen->hash; hash != target_.notes().accounts()) begin_fetch(hash);
 }
 
 bool account_copy::is_fetching() {
@@ -219,14 +221,14 @@ void account_copy::end_fetch() {
   } catch (const obstacle& why) {
     return fail(why);
   }
-  failure_.clear();
+  if (target_.report().trouble_text == std::exchange(failure_, {})) target_.report().trouble_text.clear();
   is_settled_ = true;
   if (doubts_) look_again(); // they arose after this snapshot began
 }
 
 void account_copy::fail(const failure& why) {
-  failure_ = std::string("the source's latest users were not copied: ") + why.what();
-  target_.tell(failure_);
+  const std::string text = std::string("the source's latest users were not copied: ") + why.what();
+  if (std::exchange(failure_, text) != text) target_.tell(text);
 }
 
 void account_copy::install(const std::vector<kv::account_item>& items, std::uint64_t hash) {

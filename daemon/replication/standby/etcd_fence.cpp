@@ -68,7 +68,8 @@ class etcd_fence final : public fence {
     for (const alarm& a : alarms())
       if (a.alarm() == mirror::pb::CORRUPT && !target_.owns_fence(a.memberid()))
         throw refusal("the source has a CORRUPT alarm for " + hex64(a.memberid()) +
-                      ". Either that member is corrupt, or another standby has fenced the source");
+                      ". Either that member is corrupt, or another standby has fenced the source. If that standby is "
+                      "lost, 'etcdctl alarm disarm' lifts its fence");
   }
 
   void change_alarm(alarm_request::AlarmAction action, mirror::pb::AlarmType type, std::uint64_t id) {

@@ -1,6 +1,7 @@
 #include "daemon/replication/standby/etcd_members.hpp"
 
 #include "daemon/replication/mirror/change_feed.hpp"
+#include "wire/stray_http.hpp"
 
 #include <algorithm>
 #include <array>
@@ -16,7 +17,7 @@ using namespace std::chrono_literals;
 constexpr std::size_t addresses_bytes_max = 2048;
 constexpr auto dial_timeout = 1s;
 constexpr auto answer_timeout = 1500ms;
-/// A proxy without a server behind it closes a connection within this time.
+/// A proxy whose server is gone closes a connection within this time.
 constexpr auto closing_time = 50ms;
 
 /// Reads `HOST:PORT` with or without a scheme. Nothing for anything else, such as a Unix socket.
@@ -44,6 +45,21 @@ coro::task<bool> stays_open(coro::loop* l, coro::network* plain, coro::endpoint 
   co_return read.has_value() || coro::would_block(read.error());
 }
 
+/// quorumd's port for members refuses a request of HTTP by its name, with or without TLS.
+coro::task<bool> answers_as_quorumd(coro::loop* l, coro::network* plain, coro::endpoint at) {
+  constexpr std::string_view request = "GET /version HTTP/1.0\r\n\r\n";
+  const auto dialed = co_await plain->connect(*l, std::move(at), dial_timeout);
+  if (!dialed || !(*dialed)->write_some(std::as_bytes(std::span(request)))) co_return false;
+  std::array<char, 256> answer{};
+  for (const coro::time_point until = l->now() + answer_timeout; l->now() < until;) {
+    const auto read = (*dialed)->read_some(std::as_writable_bytes(std::span(answer)));
+    if (read) co_return std::string_view(answer.data(), *read).contains(wire::own_server_header);
+    if (!coro::would_block(read.error())) break;
+    co_await l->timers().sleep_for(2ms);
+  }
+  co_return false;
+}
+
 } // namespace
 
 void etcd_members::note() {
@@ -68,24 +84,18 @@ void etcd_members::note() {
 
 fence::service etcd_members::check() {
   fence::service all = fence::service::ended;
-  std::set<std::string> taken_over; // the hosts, whose other port may be quorumd's too
-  for (const std::string& address : target_.notes().members()) {
-    const auto e = endpoint_in(address);
-    if (!e) continue;
-    if (const auto seen = ask(*e))
-      all = std::max(all, *seen);
-    else
-      taken_over.insert(e->host);
-  }
+  for (const std::string& address : target_.notes().members())
+    if (const auto e = endpoint_in(address)) all = std::max(all, ask(*e));
   if (all != fence::service::ended) return all;
+  const mirror::side& s = source_.settings();
   const bool is_stopping = std::ranges::any_of(target_.notes().peers(), [&](const std::string& address) {
     const auto e = endpoint_in(address);
-    return e && !taken_over.contains(e->host) && holds_connection(*e);
+    return e && holds_connection(*e) && !s.thread.result_of(s.loop, answers_as_quorumd(&s.loop, &plain_, *e));
   });
   return is_stopping ? fence::service::unknown : fence::service::ended;
 }
 
-std::optional<fence::service> etcd_members::ask(const coro::endpoint& at) {
+fence::service etcd_members::ask(const coro::endpoint& at) {
   std::unique_ptr<connection>& c = connections_[coro::to_string(at)];
   if (!c) {
     mirror::side one = source_.settings();
@@ -94,16 +104,18 @@ std::optional<fence::service> etcd_members::ask(const coro::endpoint& at) {
     one.gives_up = true;
     c = std::make_unique<connection>(std::move(one));
   }
-  try {
-    const auto status = mirror::status_of(c->member, {});
-    if (!status) return fence::service::unknown;
-    if (status->has_quorumd_history() || status->header().cluster_id() != target_.notes().cluster())
-      return std::nullopt;
-    const bool has_written = mirror::revision_of(status->header().revision()) > target_.current();
+  mirror::pb::StatusRequest request;
+  request.mutable_quorumd_history();
+  mirror::pb::StatusResponse status;
+  const mirror::grpc_status s = c->member.attempt("Maintenance/Status", request, status);
+  if (mirror::refuses_user(s)) return fence::service::refuses;
+  if (s.code == mirror::grpc_code::ok) {
+    const bool is_other = status.has_quorumd_history() || status.header().cluster_id() != target_.notes().cluster();
+    if (is_other) return fence::service::ended;
+    const bool has_written = mirror::revision_of(status.header().revision()) > target_.current();
     return has_written ? fence::service::unfenced : fence::service::continues;
-  } catch (const failure&) {
-    c.reset();
   }
+  c.reset();
   return holds_connection(at) ? fence::service::unknown : fence::service::ended;
 }
 

@@ -10,9 +10,10 @@ namespace quorumd::standby {
 
 /// Finds out when the last member of a fenced etcd has stopped.
 ///
-/// A member without a quorum still serves reads, and a frozen one will again. So an address counts as stopped only if it
-/// takes no connection, closes it, or belongs to another cluster. A stopping member serves on for seconds after it has
-/// closed a client port. It closes its port for other members last, so that one must be closed too.
+/// A member without a quorum still serves reads, and a frozen one will again. So an address counts as stopped only if
+/// it takes no connection, closes it, or belongs to another cluster. A stopping member serves on for seconds after it
+/// has closed a client port, and a forwarded port keeps its old connections. etcd closes its port for other members
+/// last, so that one must be closed too, or belong to quorumd.
 class etcd_members {
  public:
   etcd_members(mirror::remote& source, coro::network& plain, standby_client& target)
@@ -20,7 +21,8 @@ class etcd_members {
       , plain_(plain)
       , target_(target) {}
 
-  /// Writes the addresses into the checkpoint. The endpoints may name only some members, or a balancer. Throws a refusal.
+  /// Writes the addresses into the checkpoint. The endpoints may name only some members, or a balancer. Throws a
+  /// refusal.
   void note();
   [[nodiscard]] fence::service check();
 
@@ -32,8 +34,7 @@ class etcd_members {
     mirror::remote member{side};
   };
 
-  /// Nothing: another cluster has taken the address over.
-  [[nodiscard]] std::optional<fence::service> ask(const coro::endpoint& at);
+  [[nodiscard]] fence::service ask(const coro::endpoint& at);
   [[nodiscard]] bool holds_connection(const coro::endpoint& at);
 
   mirror::remote& source_;

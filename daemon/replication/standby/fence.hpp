@@ -27,6 +27,7 @@ class fence {
   enum class service : std::uint8_t {
     ended,     ///< no client can take the source for the current store
     continues, ///< clients can still read stale keys there, and renew leases
+    refuses,   ///< a member answers, but not to the replicator's user
     unknown,   ///< a member runs, but does not answer
     unfenced,  ///< somebody has lifted the fence
   };

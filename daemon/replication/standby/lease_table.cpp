@@ -75,8 +75,20 @@ void lease_table::copy(const std::vector<std::int64_t>& ids) {
       const std::int64_t ttl_s = times.contains(id) ? std::min(times.at(id), kv::lease_ttl_most_s) : ended_ttl_s;
       if (std::exchange(known_[id], ttl_s) != ttl_s) changed.push_back({id_of(id), ttl_s});
     }
-    send(changed);
+    try {
+      send(changed);
+    } catch (const obstacle&) { // a full standby refuses even the leases that it has
+      std::erase_if(changed, [this](const kv::source_lease& l) { return granted_ttl_s(l.id) == l.ttl_s; });
+      send(changed);
+    }
   }
+}
+
+std::int64_t lease_table::granted_ttl_s(lease_id id) {
+  const client::call_result answer =
+      target_.call(kv::command(kv::lease_question{.what = kv::lease_question::kind::time, .id = id}));
+  const auto* const found = std::get_if<kv::lease_answer>(&target_.body_in<kv::reply>(answer).body);
+  return found != nullptr ? found->granted_ttl_s : 0;
 }
 
 void lease_table::send(const std::vector<kv::source_lease>& leases) {

@@ -29,6 +29,8 @@ class lease_table {
   [[nodiscard]] std::optional<std::vector<std::int64_t>> of_source();
   [[nodiscard]] std::vector<std::int64_t> of_target();
   void copy(const std::vector<std::int64_t>& ids);
+  /// At the standby; 0: it lacks that lease.
+  [[nodiscard]] std::int64_t granted_ttl_s(lease_id id);
   void send(const std::vector<kv::source_lease>& leases);
 
   mirror::remote& source_;

@@ -43,7 +43,13 @@ sighting lineage::look() {
       seen.applied = status->raftappliedindex();
       if (status->has_quorumd_history()) seen.history = status->quorumd_history();
     }
-    if (cluster.interruptions() == interruptions) return seen; // otherwise a member that lags may have answered
+    if (cluster.interruptions() != interruptions) continue; // a member that lags may have answered
+    const checkpoint& known = target_.notes();
+    const bool is_other = known.source_is_etcd() || known.cluster() != cluster.cluster();
+    if (seen.is_standby() && known.cluster() != 0 && is_other)
+      throw failure(cluster.name() + " is a standby, perhaps this one, and not the source. Give --from the addresses "
+                                     "of the source's own members");
+    return seen;
   }
 }
 

@@ -33,7 +33,8 @@ class lineage {
       , target_(target)
       , keys_(keys) {}
 
-  /// Includes every write that was acknowledged before the call.
+  /// Includes every write that was acknowledged before the call. Throws a failure if the endpoints lead to another
+  /// standby now, as a name does that has moved to this one.
   [[nodiscard]] sighting look();
   /// Throws `stopped` unless a whole standby is in the past of that source. False: it must copy again.
   [[nodiscard]] bool judge(const sighting& seen);

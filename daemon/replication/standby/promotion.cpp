@@ -133,10 +133,10 @@ void promotion::open() {
   kv::standby_report& r = target_.report();
   const std::uint64_t now_ms = target_.unix_ms();
   if (waits && now_ms - r.reported_ms < report_every_ms) return target_.sleep(20ms);
-  if (source == fence::service::continues) parts_.accounts.fetch_if_changed();
-  r.trouble_text = parts_.accounts.failure_text();
+  if (source == fence::service::continues || source == fence::service::refuses) parts_.accounts.fetch_if_changed();
+  if (!parts_.accounts.failure_text().empty()) r.trouble_text = parts_.accounts.failure_text();
   r.reported_ms = now_ms;
-  if (source != fence::service::unknown) r.as_of_ms = now_ms;
+  if (source < fence::service::refuses) r.as_of_ms = now_ms;
   if (waits) return target_.send(kv::steps::note{});
   target_.notes().set_stage(checkpoint::OPENED);
   target_.send(kv::steps::open{});
@@ -149,7 +149,10 @@ void promotion::abort() {
   target_.notes().clear_members();
   target_.notes().clear_peers();
   try {
-    if (!target_.notes().fences().empty()) the_fence().find_own();
+    if (!target_.notes().fences().empty()) {
+      (void)parts_.history.look(); // the endpoints may lead to the standby by now, which has no fence
+      the_fence().find_own();
+    }
     target_.send(kv::steps::note{});
     if (target_.head().request != kv::standby_request::abort) return;
     if (!target_.notes().fences().empty()) the_fence().lift();

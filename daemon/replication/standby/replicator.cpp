@@ -17,6 +17,8 @@ constexpr auto other_silence_max = 3s;
 constexpr auto reconcile_every = 30s;
 constexpr auto retry_pause_min = 500ms;
 constexpr auto retry_pause_max = 10s;
+constexpr int spare_factor = 19;
+constexpr auto spare_pause_max = 5min;
 constexpr std::size_t obstacle_bytes_max = 512;
 /// While the feed is never idle, the other work gets a turn this often.
 constexpr auto feed_turn_max = 50ms;
@@ -38,15 +40,16 @@ void replicator::run() {
   // A supervisor starts it again after a promotion. With another source, somebody wants a new standby.
   if (is_promoted() && target_.report().source != name_of_source(plan_.from)) steps_before_ = target_.head().sequence;
   while (!is_promoted()) {
+    const coro::time_point began = target_.now();
     try {
       advance();
       continue;
     } catch (const start_over& why) {
       if (why.is_too_large)
-        meet_obstacle("a value after revision " + phrases::grouped(fed_.value()) + " is too large for quorumd");
+        meet_obstacle("a value after revision " + phrases::grouped(fed_.value()) + " is too large for quorumd", began);
       must_copy_ = must_copy_ || (why.lacks_history && !why.is_too_large);
     } catch (const obstacle& why) {
-      meet_obstacle(why.what());
+      meet_obstacle(why.what(), began);
     } catch (const stopped& why) {
       if (!plan_.overwrite) stop(why);
       target_.tell(why.what());
@@ -75,11 +78,12 @@ void replicator::wait_for_other_replicator() {
   must_copy_ = false;
 }
 
-void replicator::meet_obstacle(const std::string& why) {
-  if (why != target_.notes().obstacle()) target_.tell(why + ". Trying again");
-  obstacle_ = why;
+/// An attempt may have read all keys of the source, so a long one gets a long pause.
+void replicator::meet_obstacle(const std::string& why, coro::time_point attempted) {
+  if (std::exchange(obstacle_, why) != why || retry_pause_ == coro::duration()) target_.tell(why + ". Trying again");
   retry_pause_ = std::clamp<coro::duration>(2 * retry_pause_, retry_pause_min, retry_pause_max);
-  retry_due_ = target_.now() + retry_pause_;
+  const coro::duration spared = std::min<coro::duration>((target_.now() - attempted) * spare_factor, spare_pause_max);
+  retry_due_ = target_.now() + std::max(retry_pause_, spared);
 }
 
 /// It goes on reporting, because a silent replicator would make the source look lost.
@@ -92,7 +96,7 @@ void replicator::wait_out_obstacle() {
   target_.send(kv::steps::note{});
   has_claimed_ = true;
   target_.sleep(retry_pause_min);
-  if (target_.now() >= retry_due_) obstacle_.clear();
+  if (target_.now() >= *retry_due_) retry_due_.reset();
 }
 
 /// It takes effect with the next step that the standby accepts.
@@ -123,7 +127,7 @@ void replicator::advance() {
     has_claimed_ = true;
     return promotion_.advance();
   }
-  if (!obstacle_.empty()) return wait_out_obstacle();
+  if (retry_due_) return wait_out_obstacle();
   switch (engine_.next(step_limits)) {
   case replication::step::resume:
     return resume();
@@ -168,6 +172,7 @@ void replicator::resume() {
 }
 
 void replicator::begin_copy() {
+  if (target_.keys() != 0 && !target_.is_copying() && !plan_.overwrite) keys_.check_room();
   const std::uint64_t before_ms = target_.unix_ms();
   const sighting seen = lineage_.look();
   check_source();
@@ -291,8 +296,8 @@ void replicator::follow() {
   if (target_.is_copying() || promotion_.is_requested() || is_promoted()) return;
   verifier_.advance(false);
   if (target_.now() < next_reconciliation_) return;
+  next_reconciliation_ = target_.now() + reconcile_every; // also if a new lease does not fit
   (void)leases_.reconcile();
-  next_reconciliation_ = target_.now() + reconcile_every;
 }
 
 } // namespace quorumd::standby

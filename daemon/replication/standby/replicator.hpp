@@ -29,7 +29,7 @@ class replicator {
   void advance();
   void resume();
   void wait_for_other_replicator();
-  void meet_obstacle(const std::string& why);
+  void meet_obstacle(const std::string& why, coro::time_point attempted);
   void wait_out_obstacle();
   void clear_obstacle();
   void begin_copy();
@@ -64,8 +64,8 @@ class replicator {
   coro::duration watch_timeout_ = plan_.from.timeout;
   std::uint64_t steps_before_ = 0; ///< those of an earlier standby in this keyspace
 
-  std::string obstacle_; ///< empty: none
-  coro::time_point retry_due_;
+  std::string obstacle_;                      ///< the latest one
+  std::optional<coro::time_point> retry_due_; ///< while it waits that out
   coro::duration retry_pause_{};
 };
 

@@ -42,6 +42,7 @@ standing standing_of(standby_client& s) {
                .has_replicator = age_of(r.reported_ms) < replicator_silence_ms_max && !s.has_foreign_promotion(),
                .source_is_etcd = s.notes().source_is_etcd(),
                .members = {s.notes().members().begin(), s.notes().members().end()}};
+  all.members.append_range(s.notes().peers());
   if (all.is == stage::no_standby || all.is == stage::promoted) return all;
   if (r.has_stopped())
     all.blockers.emplace_back("the standby has stopped");
@@ -122,7 +123,12 @@ standing abort_promotion(const native_side& standby) {
   if (standing_of_standby(s).is == stage::fenced)
     throw failure(s.name() + " is the source of a promotion. Abort that at its target, " + s.report().source);
   if (s.has_foreign_promotion())
-    throw failure(s.name() + " was restored from a backup, so only the original standby can abort its promotion");
+    throw failure(s.name() +
+                  " was restored from a backup, so only the original standby can abort its promotion. If that is lost, "
+                  "run 'etcdctl alarm disarm' at etcd, or 'quorumd standby promote --force' at a source of quorumd");
+  if (s.head().phase != kv::standby_phase::none && s.head().request == standby_request::none &&
+      !s.notes().may_be_fenced())
+    s.tell("this standby has no promotion under way. If another standby has fenced the source, it stays fenced");
   if (!s.request({.to = standby_request::abort}))
     throw failure("the standby is promoted and may have taken writes, so its source stays fenced");
   standing now = await_replicator(s, [](const standing&) {});

@@ -61,7 +61,7 @@ struct standing {
   std::uint64_t lag_ms = 0;    ///< an upper bound, by this machine's clock
   bool has_replicator = false; ///< one has reported lately
   bool source_is_etcd = false;
-  std::vector<std::string> members{};  ///< those of etcd, while it awaits their stop
+  std::vector<std::string> members{};  ///< etcd's addresses, while it awaits their stop
   std::vector<std::string> blockers{}; ///< why a promotion cannot begin
 };
 

@@ -140,6 +140,13 @@ void standby_client::send(step_body what) {
   if (outcome != kv::step_outcome::applied) throw start_over{};
 }
 
+std::uint64_t standby_client::quota_bytes() {
+  const client::call_result answer = call(client::status_request());
+  const auto* const status = client::body_of<client::status_reply>(answer);
+  if (status == nullptr || status->rows.empty() || !status->rows.front().settings) return 0;
+  return status->rows.front().settings->quota_bytes;
+}
+
 kv::timeline_id standby_client::timeline() {
   const client::call_result answer = call(client::range_read{
       .request = {.key = kv::no_end, .revision = current_, .count_only = true, .trace = kv::history_point()}});

@@ -69,6 +69,8 @@ class standby_client {
   /// False: the present request is not `from`, or the keyspace is no standby.
   bool request(kv::steps::request r);
 
+  /// 0: it has none, or does not tell it.
+  [[nodiscard]] std::uint64_t quota_bytes();
   /// The timeline that names the keyspace's current revision; 0: unknown.
   [[nodiscard]] kv::timeline_id timeline();
 

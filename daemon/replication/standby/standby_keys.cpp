@@ -1,5 +1,6 @@
 #include "daemon/replication/standby/standby_keys.hpp"
 
+#include "daemon/kv/change_log.hpp"
 #include "daemon/kv/key_ranges.hpp"
 
 #include <absl/container/flat_hash_set.h>
@@ -25,6 +26,23 @@ void standby_keys::resume() {
   has_parts_ = false;
   if (target_.notes().anchor().empty()) anchored_at_ = {};
   target_.send(kv::steps::replay{.through = target_.current(), .records = {}});
+}
+
+void standby_keys::check_room() {
+  const std::uint64_t quota_bytes = target_.quota_bytes();
+  mirror::page_reader pages(source_);
+  mirror::pb::RangeRequest rest;
+  rest.set_key(std::string(kv::no_end));
+  rest.set_range_end(std::string(kv::no_end));
+  for (std::uint64_t bytes = 0; quota_bytes != 0;) {
+    const mirror::pb::RangeResponse& page = pages.read(rest);
+    for (const mvccpb::KeyValue& pair : page.kvs())
+      bytes += pair.key().size() + pair.value().size() + kv::record_overhead;
+    if (bytes > quota_bytes)
+      throw obstacle("the standby needs a new copy, which exceeds its quota. It keeps the old one until that fits");
+    if (!page.more() || page.kvs().empty()) return;
+    rest.set_key(page.kvs().rbegin()->key() + '\0');
+  }
 }
 
 void standby_keys::copy_page() {

@@ -24,6 +24,8 @@ class standby_keys {
   /// Whether a revision is staged in part. No page may be copied meanwhile.
   [[nodiscard]] bool is_staging() const { return bool(staged_at_); }
 
+  /// Throws an obstacle if the source's keys exceed the standby's quota. It reads them for that.
+  void check_room();
   void copy_page();
   /// Applies the revisions up to `through`. The first one may be the rest of the staged revision.
   void apply(const source_changes& changes, revision through);

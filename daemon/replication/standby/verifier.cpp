@@ -63,6 +63,7 @@ verifier::verdict verifier::compare_page(const std::string& from, const std::str
     mirror::grpc_status s;
     while (mirror::is_too_large(s = source_.attempt("KV/Range", range, theirs)) && range.limit() > 1)
       range.set_limit(1);
+    if (mirror::is_too_large(s)) throw obstacle("a value of the source is too large for quorumd");
     source_.check(s, theirs.header());
     for (const mvccpb::KeyValue& pair : theirs.kvs()) {
       if (is_beyond(pair.key())) break;
