@@ -1,6 +1,7 @@
 #include "wire/peer_codec.hpp"
 
 #include "consensus/types/crc32c.hpp"
+#include "consensus/types/little_endian.hpp"
 #include "wire/frame_checksum.hpp"
 #include "wire/greeting_decode.hpp"
 #include "wire/message_read.hpp"
@@ -21,9 +22,11 @@ void require_size(std::span<const std::byte> frame, std::size_t max) {
           "the frame is longer than its class of traffic allows");
 }
 
-/// TCP's checksum misses some errors of lines and of memory on the way.
-void require_sound(std::span<const std::byte> frame, schema::PeerMessage::Reader from) {
-  const std::uint32_t sum = from.getChecksum();
+/// TCP's checksum misses some errors of lines and of memory on the way. The sum is read at its fixed place, because
+/// a damaged root pointer may lead to zeros, which mean a sender without checksums.
+void require_sound(std::span<const std::byte> frame) {
+  if (frame.size() < frame_checksum_at + sizeof(std::uint32_t)) return;
+  const auto sum = load_le<std::uint32_t>(frame.data() + frame_checksum_at);
   require(sum == 0 || sum == frame_checksum(frame), codec_errc::checksum, "a frame was damaged on its way");
 }
 
@@ -456,7 +459,7 @@ class peer_reader {
 decoded<peer_frame> decode_peer(std::span<const std::byte> frame, frame_reader& source, chunk_arena& arena,
                                 std::vector<peer_message>& out) {
   return decode_segment<schema::PeerMessage>(frame, nesting_max, [&](schema::PeerMessage::Reader from) {
-    require_sound(frame, from);
+    require_sound(frame);
     return peer_reader(frame, source, arena, out).read(from);
   });
 }
@@ -464,7 +467,7 @@ decoded<peer_frame> decode_peer(std::span<const std::byte> frame, frame_reader& 
 decoded<std::variant<hello, goodbye>> decode_greeting(std::span<const std::byte> frame) {
   using greeting = std::variant<hello, goodbye>;
   return decode_segment<schema::PeerMessage>(frame, nesting_max, [&](schema::PeerMessage::Reader from) -> greeting {
-    require_sound(frame, from);
+    require_sound(frame);
     require_size(frame, control_frame_max);
     if (from.isHello()) return read_hello(from.getHello());
     if (from.isGoodbye()) return read_goodbye(from.getGoodbye());

@@ -98,6 +98,23 @@ TEST_CASE("a frame with a flipped bit is refused") {
   }
 }
 
+TEST_CASE("a damaged root pointer does not hide the checksum") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    sampler s(seed);
+    for (std::size_t kind = 0; kind < sampler::kinds; ++kind) {
+      byte_buffer out;
+      encode_peer(out, s.message_of(kind));
+      for (std::size_t bit = 0; bit < 64; ++bit) {
+        std::vector<std::byte> bytes(std::from_range, out.bytes());
+        bytes[frame_header_bytes + bit / 8] ^= static_cast<std::byte>(1U << bit % 8);
+        received r;
+        r.take(bytes);
+        REQUIRE(r.errors.size() == 1);
+      }
+    }
+  }
+}
+
 TEST_CASE("only large appends keep the read chunk in memory") {
   for (const std::uint64_t count : {1U, 3000U}) {
     std::vector<entry> sent;
