@@ -147,9 +147,9 @@ task<void> jobs(loop* l, worker* w) {
 // The counter itself works.
 TEST_CASE("an allocation is counted") {
   const std::int64_t before = allocations;
-  const auto p = std::make_unique<std::vector<int>>(10);
-  CHECK(allocations - before == 2);
-  CHECK(p->size() == 10);
+  void* volatile block = ::operator new(40); // a compiler may remove an allocation that nothing observes
+  ::operator delete(block);
+  CHECK(allocations - before == 1);
 }
 
 // After warm-up, the steps that a loop repeats for every request allocate nothing: events, sleeps, batches from a

@@ -478,7 +478,11 @@ run_result run_again(const run_spec& s, const run_options& o) {
 }
 
 std::string replay_command(const run_spec& s) {
+#ifdef __clang__ // it orders the draws within a call differently from GCC
+  std::string text = "./dev sim --type guided --seed " + s.seed.text();
+#else
   std::string text = "./dev sim --seed " + s.seed.text();
+#endif
   if (!s.mutant.empty()) text += " --mutant " + s.mutant;
   return text + s.changed.text();
 }

@@ -250,6 +250,12 @@ std::vector<std::byte> raw_peer::hear() {
   }
 }
 
+std::string raw_peer::hear_text() {
+  std::string all;
+  for (char next = 0; ready(fd_, POLLIN) && ::recv(fd_, &next, 1, 0) == 1;) all += next;
+  return all;
+}
+
 std::optional<hello> raw_peer::hear_hello() {
   const std::vector<std::byte> frame = hear();
   const auto said = decode_greeting(frame);

@@ -141,6 +141,8 @@ class raw_peer {
   void say_hello(const hello& h);
   /// A copy of the next frame's content. Empty at the end of the stream, or after ten seconds.
   std::vector<std::byte> hear();
+  /// All bytes until the end of the stream.
+  std::string hear_text();
   std::optional<hello> hear_hello();
   /// Reads until a goodbye or the end of the stream. Returns the reason of the goodbye.
   std::string hear_goodbye();

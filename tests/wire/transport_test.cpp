@@ -247,7 +247,7 @@ TEST_CASE("garbage and silence instead of a greeting") {
   words.append(std::as_bytes(std::span(std::string_view("GET / HTTP/1.1\r\n"))));
   http.say(words);
   CHECK(a.seen.saw("refused n0: this looks like HTTP"));
-  CHECK(http.hear().empty());
+  CHECK(http.hear_text().contains("\r\nServer: quorumd\r\n"));
 
   raw_peer silent(a.port());
   w.pass(std::chrono::milliseconds(200));
