@@ -8,7 +8,7 @@
 /// The answer of a port that gets a plain HTTP request, and expects TLS or the members' protocol.
 namespace quorumd::wire {
 
-/// By this header, a standby tells quorumd's port for members from etcd's. It needs no certificate for that.
+/// By this header, a standby tells quorumd's ports from etcd's. It needs no certificate and no user for that.
 inline constexpr std::string_view own_server_header = "\r\nServer: quorumd\r\n";
 
 [[nodiscard]] inline bool speaks_http(std::span<const std::byte> first) {

@@ -432,13 +432,38 @@ class Limits(StandbyTest):
         for size, text in ((9 << 20, "the key large with its value is larger"), (26 << 20, "a value after revision 2 is too large")):
             source, target = self.cluster(ETCD, flags=["--max-request-bytes=33554432"]).start(), self.cluster(AS_ETCD).start()
             source.client().write(put(b"a"))
-            self.following(source, target)
+            running = self.following(source, target)
             source.client().write(put(b"large", bytes(size)))
             eventually(lambda c=target, text=text: text in "".join(state(c)["blockers"]))
-            self.assertEqual(state(target)["keys"], 1)
-        source.client().compact(source.client().write(put(b"b")))
-        eventually(lambda: "a value of the source is too large" in "".join(state(target)["blockers"]))
-        self.assertEqual(state(target)["keys"], 1)
+            a = source.client()
+            a.compact(a.write(put(b"b")))
+            self.end(running)
+            running = self.replicator(source, target)
+            eventually(lambda r=running: "Trying again" in r.stderr.readline())
+            self.assertEqual(len(keys_at(target.client(), 2)), 1)
+            a.write(delete(b"large"))
+            self.assert_exact(source, target)
+
+    def test_a_first_copy_goes_on_when_the_value_that_is_too_large_is_deleted(self):
+        source, target = self.cluster(ETCD, flags=["--max-request-bytes=33554432"]).start(), self.cluster(AS_ETCD).start()
+        source.client().write(put(b"a"), put(b"large", bytes(9 << 20)))
+        self.replicator(source, target)
+        eventually(lambda: "is larger" in "".join(state(target)["blockers"]))
+        source.client().write(delete(b"large"))
+        self.assert_exact(source, target)
+
+    def test_a_long_comparison_does_not_make_the_source_look_lost(self):
+        source, target = self.pair()
+        a = source.client()
+        a.write(put(b"a"))
+        self.end(self.following(source, target))
+        a.fill(8000)
+        a.compact(a.write(put(b"a")))
+        eventually(lambda: not state(target)["replicator"])
+        running = self.replicator(self.enterContext(contextlib.closing(SlowLine(source, 0.5))), target)
+        self.assertIn("all keys are compared", running.stderr.readline())
+        self.assertEqual(eventually(lambda: (s := state(target))["replicator"] and s)["revision"], 2)
+        self.refuses(standby(target, "promote", "--force"), 2, "the source still answers")
 
 
 class Users(StandbyTest):
@@ -568,22 +593,28 @@ class Promotion(StandbyTest):
             self.replicator(source, target, *access)
             eventually(lambda c=target: state(c)["state"] == "promoted")
 
-    def test_an_abort_does_not_take_the_standby_for_its_source(self):
-        source, target = self.pair()
+    def test_a_member_that_is_down_at_the_fence_is_awaited_too(self):
+        source, target = self.cluster(ETCD, 3).start(), self.cluster(AS_ETCD).start()
         source.client().write(put(b"a"))
-        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
-        running = self.following(line, target, revision=2)
+        self.following(source, target)
+        source.kill(2)
+        eventually(lambda: source.ctl("put", "a", "2"))
+        reaches(target, 3)
         self.begin_promotion(target)
-        self.end(running)
-        line.to = target.ip, target.port
-        running = self.replicator(line, target)
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            aborting = pool.submit(run, standby(target, "promote", "--abort"), check=False)
-            self.assertIn("perhaps this one", running.communicate(timeout=PATIENCE)[1])
-            self.assertEqual(state(target)["state"], "aborting")
-            self.replicator(source, target)
-            self.assertEqual(aborting.result().returncode, 0)
-        source.client().write(put(b"x"))
+        self.assertIn(source.address(2, 1), run(standby(target, "status")).stdout)
+
+    def test_it_opens_if_a_quorumd_with_other_users_has_etcds_port(self):
+        source, target = self.pair()
+        source.ctl("put", "a", "1")
+        other = self.cluster(AS_ETCD).start()
+        for line in ("user add root:own", "user grant-role root root", "auth enable"):
+            other.ctl(*line.split(" "))
+        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+        self.following(line, target, revision=2)
+        self.begin_promotion(target)
+        line.to = other.ip, other.port
+        source.kill(0)
+        self.assertIsNone(eventually(lambda: (s := state(target))["state"] == "promoted" and s)["trouble"])
 
     def test_users_that_change_too_late_are_reported(self):
         source, target = self.pair()
@@ -708,6 +739,52 @@ class Promotion(StandbyTest):
         app = ("--endpoint", target.url(), "--user", "app:newer")
         quorumd(*app, "put", "app/b", "3")
         self.assertIn("permission denied", quorumd(*app, "get", "hidden", check=False).stderr)
+
+
+class MovedAddresses(StandbyTest):
+    """The address in --from leads to another cluster from some moment on. Old connections stay, as with DNS."""
+
+    def test_no_other_cluster_is_taken_for_the_source(self):
+        kinds = {"etcd": ETCD, "quorumd": AS_ETCD}
+        for kind, heir, moment in itertools.product(kinds, (*kinds, "standby"), ("following", "fenced", "restarted")):
+            if kind == "etcd" or moment == "following":  # a promotion from quorumd has no wait
+                with self.subTest(source=kind, heir=heir, moment=moment):
+                    self.move(kinds[kind], kinds.get(heir), moment)
+                self.doCleanups()
+
+    def move(self, kind, heir_kind, moment):
+        source, target = self.pair(kind)
+        heir = self.cluster(heir_kind).start() if heir_kind else target
+        source.ctl("put", "a", "1")
+        source.ctl("role", "add", "own")
+        if heir_kind:
+            heir.ctl("put", "a", "1")
+            heir.ctl("role", "add", "strange")
+        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+        running = self.following(line, target, revision=2)
+        eventually(lambda: target.ctl("role", "list").stdout == "own\n")
+        if moment != "following":
+            self.begin_promotion(target)
+        line.to = heir.ip, heir.port
+        if moment == "restarted":
+            self.end(running)
+            running = self.replicator(line, target, "--overwrite")
+        if moment == "following":
+            source.ctl("role", "add", "late")  # so the promotion needs a new connection
+            self.refuses(standby(target, "promote"), 2, "the promotion was aborted")
+        else:
+            source.ctl("role", "add", "late")
+            eventually(lambda: target.ctl("role", "list").stdout == "late\nown\n")
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                aborting = pool.submit(run, standby(target, "promote", "--abort"), check=False)
+                eventually(lambda: aborting.done() or running.poll() is not None)
+                if not aborting.done():
+                    self.replicator(source, target)
+                self.assertEqual(aborting.result().returncode, 0, aborting.result().stderr)
+        source.client().write(put(b"x"))
+        self.assert_refused(lambda: target.client().write(put(b"x")), "is a standby")
+        if heir_kind:
+            heir.client().write(put(b"x"))
 
 
 class WithTenant(Cluster):

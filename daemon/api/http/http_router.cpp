@@ -45,7 +45,8 @@ void http_router::serve(std::int32_t id, const routed_request& r) {
     return say(404, std::string("unknown path; this port serves ") + (options_.only_metrics ? "" : "/v3, ") +
                         "/health, /livez, /readyz, /version, /metrics, /debug/vars and /debug/pprof\n");
   if (!r.is_read()) return say(405, "this path accepts only GET\n");
-  if (r.path == "/version") return client_.respond(id, {200, "application/json", version_text(options_.etcd)});
+  if (r.path == "/version") // the body is etcd's; the header is wire::own_server_header
+    return client_.respond(id, {200, "application/json", version_text(options_.etcd), {"Server", "quorumd"}});
   if (r.path == "/metrics") return metrics_.serve(id, metrics_endpoint::form::prometheus);
   if (r.path == "/debug/vars") return metrics_.serve(id, metrics_endpoint::form::variables);
   health_.serve(id, r.path, r.query);

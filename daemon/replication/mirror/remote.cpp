@@ -17,6 +17,12 @@ std::unique_ptr<grpc_line> remote::open_stream(const char* method, const Message
   return line;
 }
 
+std::unique_ptr<grpc_line> remote::turn_into_stream(const char* method, const MessageLite& request) {
+  if (!line_) throw failure(name() + " has closed its connection");
+  line_->begin(std::string("/etcdserverpb.") + method, framed(request.SerializeAsString()), token_);
+  return std::move(line_);
+}
+
 std::vector<grpc_reply> remote::exchange(const char* method, std::vector<std::string> bodies) {
   auto replies = line_->exchange(std::string("/etcdserverpb.") + method, std::move(bodies), token_, patience_);
   if (!std::ranges::all_of(replies, &std::optional<grpc_reply>::has_value))
@@ -35,6 +41,25 @@ grpc_status remote::parse(const grpc_reply& reply, MessageLite& answer) {
 
 grpc_status remote::connect() {
   line_ = dial();
+  if (grpc_status s = log_in(); s.code != grpc_code::ok || !expected_) return s;
+  pb::StatusRequest request;
+  request.mutable_quorumd_history();
+  pb::StatusResponse answer;
+  grpc_status s = parse(exchange("Maintenance/Status", {framed(request.SerializeAsString())}).front(), answer);
+  if (is_denied(s)) return {}; // such a user can only read keys, and those answers name their cluster
+  if (s.code != grpc_code::ok) return s;
+  strangers_ = identity_in(answer) == *expected_ ? 0 : strangers_ + 1;
+  if (strangers_ == 0) return {};
+  if (strangers_ < side_.endpoints.size()) return {grpc_code::unavailable, "it belongs to another cluster"};
+  line_.reset();
+  throw another_cluster();
+}
+
+failure remote::another_cluster() const {
+  return failure(name() + " belongs to another cluster than before. Check the endpoints");
+}
+
+grpc_status remote::log_in() {
   token_ = side_.token ? side_.token() : std::string();
   if (side_.user.empty()) return {};
   pb::AuthenticateRequest request;
@@ -97,8 +122,7 @@ void remote::check(const grpc_status& s, const pb::ResponseHeader& h) {
   if (mentions(s, "future revision")) throw start_over{.must_verify = true}; // the cluster was restored
   if (s.code != grpc_code::ok) throw failure(name() + ": " + s.text);
   if (cluster_ == 0) cluster_ = h.cluster_id();
-  if (h.cluster_id() != cluster_)
-    throw failure(name() + " belongs to another cluster than before. Check the endpoints");
+  if (h.cluster_id() != cluster_) throw another_cluster();
 }
 
 std::optional<pb::StatusResponse> status_of(remote& cluster, kv::history_point point) {

@@ -46,6 +46,17 @@ struct outcome {
   return mentions(s, "too large") || mentions(s, "larger than max");
 }
 
+/// Which cluster a server belongs to. quorumd in etcd's place may have etcd's id.
+struct cluster_identity {
+  std::uint64_t id = 0;
+  bool is_quorumd = false;
+  bool operator==(const cluster_identity&) const = default;
+};
+/// The request must have asked for quorumd's history.
+[[nodiscard]] inline cluster_identity identity_in(const pb::StatusResponse& r) {
+  return {r.header().cluster_id(), r.has_quorumd_history()};
+}
+
 class remote;
 
 /// Asks for etcd's status. quorumd also says whether the point is in its past. Nothing: the user may not ask. The
@@ -58,6 +69,10 @@ class remote {
  public:
   explicit remote(const side& s)
       : side_(s) {}
+
+  /// From now on, each new connection for calls must first show that it leads to this cluster, because an address may
+  /// move. If no endpoint does, a call throws a failure.
+  void expect(cluster_identity only) { expected_ = only; }
 
   /// Returns only outcomes that another attempt would not change.
   [[nodiscard]] grpc_status attempt(const char* method, const google::protobuf::MessageLite& request,
@@ -88,6 +103,10 @@ class remote {
   [[nodiscard]] std::unique_ptr<grpc_line> open_stream(const char* method,
                                                        const google::protobuf::MessageLite& request);
 
+  /// Likewise, on the connection of the last call, which has shown its cluster. That call must have been answered.
+  [[nodiscard]] std::unique_ptr<grpc_line> turn_into_stream(const char* method,
+                                                            const google::protobuf::MessageLite& request);
+
   [[nodiscard]] const side& settings() const { return side_; }
   /// Known after the first call.
   [[nodiscard]] std::uint64_t cluster() const { return cluster_; }
@@ -99,6 +118,8 @@ class remote {
   [[nodiscard]] const coro::endpoint& endpoint() const { return side_.endpoints[turn_ % side_.endpoints.size()]; }
   [[nodiscard]] std::unique_ptr<grpc_line> dial() const;
   [[nodiscard]] grpc_status connect();
+  [[nodiscard]] grpc_status log_in();
+  [[nodiscard]] failure another_cluster() const;
   [[nodiscard]] std::vector<grpc_reply> exchange(const char* method, std::vector<std::string> bodies);
   [[nodiscard]] static grpc_status parse(const grpc_reply& reply, google::protobuf::MessageLite& answer);
   [[nodiscard]] bool may_pass(const grpc_status& s) const;
@@ -109,6 +130,8 @@ class remote {
   std::string token_;
   coro::duration patience_ = side_.timeout;
   std::uint64_t cluster_ = 0;
+  std::optional<cluster_identity> expected_;
+  std::size_t strangers_ = 0; ///< connections in a row that led to another cluster
   std::uint64_t interruptions_ = 0;
 };
 

@@ -29,11 +29,13 @@ struct refused_user : failure {
 };
 
 /// Writes the source's snapshot into the file. False: the user may not copy it.
-bool download(const mirror::side& from, storage::file& into, const std::stop_token& stop) {
+bool download(const mirror::side& from, mirror::cluster_identity only, storage::file& into,
+              const std::stop_token& stop) {
   mirror::remote source(from);
+  source.expect(only);
   pb::AuthRoleListResponse ignored;
   (void)source.attempt("Auth/RoleList", pb::AuthRoleListRequest(), ignored); // logs in at a member that is current
-  const auto stream = source.open_stream("Maintenance/Snapshot", pb::SnapshotRequest());
+  const auto stream = source.turn_into_stream("Maintenance/Snapshot", pb::SnapshotRequest());
   std::uint64_t bytes = 0;
   for (coro::time_point heard = from.loop.now();
        !stop.stop_requested() && from.loop.now() - heard < snapshot_silence_max;) {
@@ -53,12 +55,12 @@ bool download(const mirror::side& from, storage::file& into, const std::stop_tok
   throw failure(source.name() + " does not send its snapshot");
 }
 
-std::optional<std::vector<kv::account_item>> fetch_accounts(const mirror::side& from, const std::string& scratch,
-                                                            const std::stop_token& stop) {
+std::optional<std::vector<kv::account_item>> fetch_accounts(const mirror::side& from, mirror::cluster_identity only,
+                                                            const std::string& scratch, const std::stop_token& stop) {
   storage::posix_files files;
   const auto file = etcd_files::scratch_file(files, scratch);
   if (!file) throw failure(file.error().message());
-  if (!download(from, **file, stop)) return std::nullopt;
+  if (!download(from, only, **file, stop)) return std::nullopt;
   auto items = etcd_files::read_etcd_accounts(**file);
   if (!items) throw failure(items.error().message());
   return std::move(*items);
@@ -142,11 +144,13 @@ std::optional<account_copy::fingerprint> account_copy::look(mirror::remote& sour
   return fingerprint{.hash = kv::hash_of_text(all) | 1, .is_empty = is_empty, .covers_passwords = has_revision};
 }
 
-void account_copy::fetch_if_changed() {
+void account_copy::fetch_if_changed(const std::vector<coro::endpoint>& members) {
   if (is_fetching()) return;
   mirror::side once = source_.settings();
+  once.endpoints = members;
   once.gives_up = true;
   mirror::remote source(once);
+  source.expect(target_.source());
   std::optional<fingerprint> seen;
   try {
     seen = look(source);
@@ -156,7 +160,8 @@ void account_copy::fetch_if_changed() {
     return; // it is stopping
   }
   if (!seen) return fail(failure("the replicator's user has lost the role root"));
-  if (const std::uint64_t hash = seen->is_empty ? 0 : seen->hash; hash != target_.notes().accounts()) begin_fetch(hash);
+  if (const std::uint64_t hash = seen->is_empty ? 0 : seen->hash; hash != target_.notes().accounts())
+    begin_fetch(std::move(once), hash);
 }
 
 bool account_copy::is_fetching() {
@@ -185,7 +190,7 @@ void account_copy::maintain() {
       (std::exchange(doubts_, false) || began - fetch_began_ > passwords_age_max) && !seen->covers_passwords;
   if (seen->is_empty && target_.notes().accounts() != 0) install({}, 0);
   is_settled_ = seen->is_empty || (seen->hash == target_.notes().accounts() && !doubts);
-  if (!is_settled_) return begin_fetch(seen->hash);
+  if (!is_settled_) return begin_fetch(source_.settings(), seen->hash);
   target_.notes().set_lacks_accounts(false);
   failure_.clear();
 }
@@ -194,11 +199,11 @@ void account_copy::pause_after(coro::time_point began) {
   next_look_ = target_.now() + std::max<coro::duration>(look_every, (target_.now() - began) * fetch_pause_factor);
 }
 
-void account_copy::begin_fetch(std::uint64_t hash) {
+void account_copy::begin_fetch(mirror::side from, std::uint64_t hash) {
   target_.tell("fetching a snapshot of the source for its users");
   std::packaged_task<accounts(std::stop_token)> job(
-      [&from = source_.settings(), scratch = scratch_](const std::stop_token& stop) {
-        return fetch_accounts(from, scratch, stop);
+      [from = std::move(from), only = target_.source(), scratch = scratch_](const std::stop_token& stop) {
+        return fetch_accounts(from, only, scratch, stop);
       });
   fetched_hash_ = hash;
   fetch_began_ = target_.now();

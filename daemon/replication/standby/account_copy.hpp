@@ -28,8 +28,8 @@ class account_copy {
   void look_again(bool doubts = false);
   /// Whether the standby had the source's accounts at the last look, or the user may not copy them.
   [[nodiscard]] bool is_settled() const { return is_settled_; }
-  /// In place of maintain(), for a source that may be gone for good.
-  void fetch_if_changed();
+  /// In place of maintain(), for a source that may be gone for good. It has just answered at these addresses.
+  void fetch_if_changed(const std::vector<coro::endpoint>& members);
   /// Sends a copy that has arrived.
   [[nodiscard]] bool is_fetching();
   /// Why the last copy since look_again() has failed; empty if none has.
@@ -45,7 +45,7 @@ class account_copy {
 
   [[nodiscard]] static std::optional<fingerprint> look(mirror::remote& source);
   void pause_after(coro::time_point began);
-  void begin_fetch(std::uint64_t hash);
+  void begin_fetch(mirror::side from, std::uint64_t hash);
   void end_fetch();
   void fail(const failure& why);
   void install(const std::vector<kv::account_item>& items, std::uint64_t hash);

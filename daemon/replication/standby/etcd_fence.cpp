@@ -39,7 +39,7 @@ class etcd_fence final : public fence {
            mirror::revision_of(source_keys_.revision()) == target_.current();
   }
 
-  service check() override { return members_.check(); }
+  finding check() override { return members_.check(); }
 
   void find_own() override {
     found_ = alarms();

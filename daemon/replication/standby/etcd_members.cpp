@@ -45,7 +45,7 @@ coro::task<bool> stays_open(coro::loop* l, coro::network* plain, coro::endpoint 
   co_return read.has_value() || coro::would_block(read.error());
 }
 
-/// quorumd's port for members refuses a request of HTTP by its name, with or without TLS.
+/// Each port of quorumd answers this request with its name, also if it expects TLS or another protocol.
 coro::task<bool> answers_as_quorumd(coro::loop* l, coro::network* plain, coro::endpoint at) {
   constexpr std::string_view request = "GET /version HTTP/1.0\r\n\r\n";
   const auto dialed = co_await plain->connect(*l, std::move(at), dial_timeout);
@@ -68,11 +68,16 @@ void etcd_members::note() {
   for (const coro::endpoint& e : source_.settings().endpoints) clients.insert(coro::to_string(e));
   const auto list = source_.call<mirror::pb::MemberListResponse>("Cluster/MemberList", mirror::pb::MemberListRequest());
   for (const mirror::pb::Member& m : list.members()) {
+    std::vector<coro::endpoint> own;
     for (const std::string& url : m.clienturls())
-      if (const auto e = endpoint_in(url)) clients.insert(coro::to_string(*e));
-    // A firewall may guard this port, and each dial would then lengthen the pause.
+      if (const auto e = endpoint_in(url)) own.push_back(*e);
+    for (const coro::endpoint& e : own) clients.insert(coro::to_string(e));
+    // A firewall may guard this port, and each dial would then lengthen the pause. But a member that is down may
+    // return.
+    const auto is_open = [this](const coro::endpoint& e) { return holds_connection(e); };
     for (const std::string& url : m.peerurls())
-      if (const auto e = endpoint_in(url); e && holds_connection(*e)) peers.insert(coro::to_string(*e));
+      if (const auto e = endpoint_in(url); e && (is_open(*e) || std::ranges::none_of(own, is_open)))
+        peers.insert(coro::to_string(*e));
   }
   std::size_t bytes = 0;
   for (const auto* all : {&clients, &peers})
@@ -82,17 +87,21 @@ void etcd_members::note() {
   *target_.notes().mutable_peers() = {peers.begin(), peers.end()};
 }
 
-fence::service etcd_members::check() {
-  fence::service all = fence::service::ended;
-  for (const std::string& address : target_.notes().members())
-    if (const auto e = endpoint_in(address)) all = std::max(all, ask(*e));
-  if (all != fence::service::ended) return all;
-  const mirror::side& s = source_.settings();
-  const bool is_stopping = std::ranges::any_of(target_.notes().peers(), [&](const std::string& address) {
+fence::finding etcd_members::check() {
+  fence::finding all;
+  for (const std::string& address : target_.notes().members()) {
     const auto e = endpoint_in(address);
-    return e && holds_connection(*e) && !s.thread.result_of(s.loop, answers_as_quorumd(&s.loop, &plain_, *e));
-  });
-  return is_stopping ? fence::service::unknown : fence::service::ended;
+    const fence::service one = e ? ask(*e) : fence::service::ended;
+    all.is = std::max(all.is, one);
+    if (one == fence::service::continues || one == fence::service::refuses) all.answering.push_back(*e);
+  }
+  const auto is_stopping = [this](const std::string& address) {
+    const auto e = endpoint_in(address);
+    return e && may_be_etcd(*e);
+  };
+  if (all.is == fence::service::ended && std::ranges::any_of(target_.notes().peers(), is_stopping))
+    all.is = fence::service::unknown;
+  return all;
 }
 
 fence::service etcd_members::ask(const coro::endpoint& at) {
@@ -108,15 +117,19 @@ fence::service etcd_members::ask(const coro::endpoint& at) {
   request.mutable_quorumd_history();
   mirror::pb::StatusResponse status;
   const mirror::grpc_status s = c->member.attempt("Maintenance/Status", request, status);
-  if (mirror::refuses_user(s)) return fence::service::refuses;
   if (s.code == mirror::grpc_code::ok) {
-    const bool is_other = status.has_quorumd_history() || status.header().cluster_id() != target_.notes().cluster();
-    if (is_other) return fence::service::ended;
+    if (mirror::identity_in(status) != target_.source()) return fence::service::ended;
     const bool has_written = mirror::revision_of(status.header().revision()) > target_.current();
     return has_written ? fence::service::unfenced : fence::service::continues;
   }
   c.reset();
-  return holds_connection(at) ? fence::service::unknown : fence::service::ended;
+  if (!may_be_etcd(at)) return fence::service::ended;
+  return mirror::refuses_user(s) ? fence::service::refuses : fence::service::unknown;
+}
+
+bool etcd_members::may_be_etcd(const coro::endpoint& at) {
+  const mirror::side& s = source_.settings();
+  return holds_connection(at) && !s.thread.result_of(s.loop, answers_as_quorumd(&s.loop, &plain_, at));
 }
 
 bool etcd_members::holds_connection(const coro::endpoint& at) {

@@ -24,7 +24,7 @@ class etcd_members {
   /// Writes the addresses into the checkpoint. The endpoints may name only some members, or a balancer. Throws a
   /// refusal.
   void note();
-  [[nodiscard]] fence::service check();
+  [[nodiscard]] fence::finding check();
 
  private:
   struct connection {
@@ -35,6 +35,8 @@ class etcd_members {
   };
 
   [[nodiscard]] fence::service ask(const coro::endpoint& at);
+  /// Whether a server takes connections there, and is not quorumd.
+  [[nodiscard]] bool may_be_etcd(const coro::endpoint& at);
   [[nodiscard]] bool holds_connection(const coro::endpoint& at);
 
   mirror::remote& source_;

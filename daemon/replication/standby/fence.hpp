@@ -3,6 +3,7 @@
 #include "daemon/replication/standby/standby_client.hpp"
 
 #include <memory>
+#include <vector>
 
 namespace quorumd::standby {
 
@@ -31,8 +32,12 @@ class fence {
     unknown,   ///< a member runs, but does not answer
     unfenced,  ///< somebody has lifted the fence
   };
+  struct finding {
+    service is = service::ended;
+    std::vector<coro::endpoint> answering{}; ///< the addresses at which the source has answered
+  };
   /// Call it after confirm(). It also returns if the source is gone.
-  [[nodiscard]] virtual service check() = 0;
+  [[nodiscard]] virtual finding check() = 0;
 
   /// Finds the fences whose ids the checkpoint has. lift() removes only those.
   virtual void find_own() = 0;

@@ -12,7 +12,9 @@ class keyspace_fence final : public fence {
  public:
   keyspace_fence(const native_side& source, standby_client& target)
       : source_(source)
-      , target_(target) {}
+      , target_(target) {
+    source_.expect(cluster_id(target.source().id));
+  }
 
   /// It also repeats a fence that stands, so that the step of an earlier abort is outdated.
   revision raise() override {
@@ -41,7 +43,7 @@ class keyspace_fence final : public fence {
     return source_.attempt(kv::steps::note{}) == kv::step_outcome::applied && source_.current() == target_.current();
   }
 
-  service check() override { return service::ended; }
+  finding check() override { return {}; }
 
   void find_own() override {
     source_.load();

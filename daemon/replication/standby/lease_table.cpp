@@ -77,7 +77,7 @@ void lease_table::copy(const std::vector<std::int64_t>& ids) {
     }
     try {
       send(changed);
-    } catch (const obstacle&) { // a full standby refuses even the leases that it has
+    } catch (const full&) { // it refuses even the leases that it has
       std::erase_if(changed, [this](const kv::source_lease& l) { return granted_ttl_s(l.id) == l.ttl_s; });
       send(changed);
     }

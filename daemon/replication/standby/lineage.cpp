@@ -44,13 +44,22 @@ sighting lineage::look() {
       if (status->has_quorumd_history()) seen.history = status->quorumd_history();
     }
     if (cluster.interruptions() != interruptions) continue; // a member that lags may have answered
-    const checkpoint& known = target_.notes();
-    const bool is_other = known.source_is_etcd() || known.cluster() != cluster.cluster();
-    if (seen.is_standby() && known.cluster() != 0 && is_other)
-      throw failure(cluster.name() + " is a standby, perhaps this one, and not the source. Give --from the addresses "
-                                     "of the source's own members");
+    if (status) admit(mirror::identity_in(*status), seen.is_standby());
     return seen;
   }
+}
+
+/// A restored source may have a new id, and judge() decides about it. But only the source itself can lift its fence.
+void lineage::admit(mirror::cluster_identity found, bool is_standby) {
+  const checkpoint& known = target_.notes();
+  const bool may_be_fenced =
+      !known.fences().empty() && (target_.head().request != kv::standby_request::none || known.may_be_fenced());
+  if (known.cluster() != 0 && found != target_.source() && (is_standby || may_be_fenced))
+    throw failure(source_.cluster().name() +
+                  (is_standby ? " is a standby, perhaps this one," : " is another cluster,") + " and not the source" +
+                  (may_be_fenced ? ", which may be fenced" : "") +
+                  ". Give --from the addresses of the source's own members");
+  source_.cluster().expect(found);
 }
 
 /// Null: nothing speaks against the source.

@@ -33,8 +33,8 @@ class lineage {
       , target_(target)
       , keys_(keys) {}
 
-  /// Includes every write that was acknowledged before the call. Throws a failure if the endpoints lead to another
-  /// standby now, as a name does that has moved to this one.
+  /// Includes every write that was acknowledged before the call. Throws a failure if the endpoints lead to a cluster
+  /// that cannot be the source. All later connections must lead to the same one.
   [[nodiscard]] sighting look();
   /// Throws `stopped` unless a whole standby is in the past of that source. False: it must copy again.
   [[nodiscard]] bool judge(const sighting& seen);
@@ -45,6 +45,7 @@ class lineage {
 
  private:
   [[nodiscard]] sighting::reach reach_of(revision r);
+  void admit(mirror::cluster_identity found, bool is_standby);
   [[nodiscard]] const char* doubt_about(const sighting& seen);
 
   mirror::key_span& source_;

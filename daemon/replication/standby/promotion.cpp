@@ -126,14 +126,14 @@ void promotion::settle() {
 /// etcd's fence does not stop changes of users. They come along as long as etcd answers, but nothing waits for it.
 void promotion::open() {
   constexpr std::uint64_t report_every_ms = 1000;
-  const fence::service source = the_fence().check();
+  const auto [source, answering] = the_fence().check();
   if (source == fence::service::unfenced)
     throw refusal("somebody has lifted the fence, and the source has taken writes");
   const bool waits = parts_.accounts.is_fetching() || source != fence::service::ended;
   kv::standby_report& r = target_.report();
   const std::uint64_t now_ms = target_.unix_ms();
   if (waits && now_ms - r.reported_ms < report_every_ms) return target_.sleep(20ms);
-  if (source == fence::service::continues || source == fence::service::refuses) parts_.accounts.fetch_if_changed();
+  if (!answering.empty()) parts_.accounts.fetch_if_changed(answering);
   if (!parts_.accounts.failure_text().empty()) r.trouble_text = parts_.accounts.failure_text();
   r.reported_ms = now_ms;
   if (source < fence::service::refuses) r.as_of_ms = now_ms;
@@ -149,10 +149,7 @@ void promotion::abort() {
   target_.notes().clear_members();
   target_.notes().clear_peers();
   try {
-    if (!target_.notes().fences().empty()) {
-      (void)parts_.history.look(); // the endpoints may lead to the standby by now, which has no fence
-      the_fence().find_own();
-    }
+    if (!target_.notes().fences().empty()) the_fence().find_own();
     target_.send(kv::steps::note{});
     if (target_.head().request != kv::standby_request::abort) return;
     if (!target_.notes().fences().empty()) the_fence().lift();

@@ -61,7 +61,7 @@ void replicator::run() {
     leases_.forget();
     target_.sleep(50ms);
     target_.load();
-    if (has_claimed_ && !target_.is_own()) wait_for_other_replicator();
+    if ((has_claimed_ || target_.own_steps() != yielded_after_) && !target_.is_own()) wait_for_other_replicator();
   }
 }
 
@@ -75,6 +75,7 @@ void replicator::wait_for_other_replicator() {
     if (target_.head().sequence != sequence) moved = target_.now();
   }
   has_claimed_ = false;
+  yielded_after_ = target_.own_steps();
   must_copy_ = false;
 }
 
@@ -92,6 +93,7 @@ void replicator::wait_out_obstacle() {
   promotion_.advance();
   target_.report().source_revision = lineage_.look().latest;
   target_.report().reported_ms = target_.unix_ms();
+  copy_from_ = target_.report().source_revision;
   target_.notes().set_obstacle(obstacle_.substr(0, obstacle_bytes_max));
   target_.send(kv::steps::note{});
   has_claimed_ = true;
@@ -187,6 +189,7 @@ void replicator::begin_copy() {
   target_.send(kv::steps::begin_copy{seen.latest});
   has_claimed_ = true;
   must_copy_ = false;
+  copy_from_ = {};
   target_.tell("copying " + target_.report().source + " from revision " + phrases::grouped(seen.latest.value()) +
                " on");
   keys_.resume();
@@ -275,7 +278,8 @@ void replicator::follow() {
     }
   }
   const coro::time_point now = target_.now();
-  const bool copies = target_.is_copying() && accounts_.is_settled() && !keys_.is_staging();
+  const bool copies =
+      target_.is_copying() && accounts_.is_settled() && !keys_.is_staging() && target_.current() >= copy_from_;
   coro::duration wait = (target_.is_copying() ? next_heartbeat_ : std::min(next_heartbeat_, verifier_.due())) - now;
   if (!accounts_.is_settled() || keys_.is_staging()) wait = 20ms;
   if (copies || promotion_.is_requested()) wait = 1ms;

@@ -64,7 +64,10 @@ class replicator {
   coro::duration watch_timeout_ = plan_.from.timeout;
   std::uint64_t steps_before_ = 0; ///< those of an earlier standby in this keyspace
 
-  std::string obstacle_;                      ///< the latest one
+  std::uint64_t yielded_after_ = 0; ///< its own steps when it last gave way to another replicator
+
+  revision copy_from_;   ///< after an obstacle, the copy waits for this revision, which may have deleted the cause
+  std::string obstacle_; ///< the latest one
   std::optional<coro::time_point> retry_due_; ///< while it waits that out
   coro::duration retry_pause_{};
 };

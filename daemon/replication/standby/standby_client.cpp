@@ -19,7 +19,7 @@ bool adds_data(const kv::standby_step& s) {
 /// Throws if the standby has refused the step for its size.
 void check_size(const kv::standby_step& s, const client::call_error& e) {
   if (e.code() == wire::request_errc::no_space)
-    throw obstacle("the standby is full. See its quota, memory and disk in 'quorumd status'");
+    throw full("the standby is full. See its quota, memory and disk in 'quorumd status'");
   if (e.code() != wire::request_errc::too_large && e.store().code() != kv::errc::request_too_large) return;
   const auto size_of = [](const kv::source_record& r) { return r.key.size() + r.value.size(); };
   const std::string what =
@@ -60,10 +60,18 @@ std::string standby_client::name() const {
   return side_.options.keyspace.empty() ? all : "the keyspace " + side_.options.keyspace + " at " + all;
 }
 
+coro::task<client::call_result> standby_client::ask(const client::client_body* body) {
+  auto asking = client_->call(*body, now() + side_.timeout, client::client::repeat::idempotent);
+  client::call_result answer = co_await std::move(asking);
+  answered_by_ = client_->server().cluster;
+  co_return answer;
+}
+
 client::call_result standby_client::call(const client::client_body& body, bool needs_space) {
   for (bool has_failed = false;;) {
-    client::call_result answer = side_.thread.result_of(
-        side_.loop, client_->call(body, now() + side_.timeout, client::client::repeat::idempotent));
+    client::call_result answer = side_.thread.result_of(side_.loop, ask(&body));
+    if (answer.has_value() && expected_ && answered_by_ != expected_)
+      throw failure(name() + " leads to another cluster than the one that the standby follows");
     const bool may_pass =
         answer.has_error() && !answer.error().refuses_log_in() &&
         (answer.error().is_transient() || (answer.error().code() == wire::request_errc::no_space && !needs_space));
@@ -126,7 +134,16 @@ kv::step_outcome standby_client::attempt(step_body what) {
       .what = std::move(what), .after = after, .report = std::make_shared<kv::standby_report>(report_)});
   adopt_report();
   const bool was_repeated = outcome == kv::step_outcome::outdated && head().sequence == after + 1 && is_own();
-  return was_repeated ? kv::step_outcome::applied : outcome;
+  if (!was_repeated && outcome != kv::step_outcome::applied) return outcome;
+  ++own_steps_;
+  stepped_ = now();
+  return kv::step_outcome::applied;
+}
+
+void standby_client::show_life() {
+  if (own_steps_ != 0 && now() - stepped_ < std::chrono::seconds(1)) return;
+  report_.reported_ms = unix_ms();
+  send(kv::steps::note{});
 }
 
 void standby_client::send(step_body what) {

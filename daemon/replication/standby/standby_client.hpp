@@ -22,6 +22,11 @@ struct obstacle : failure {
   using failure::failure;
 };
 
+/// The standby has no space for a step.
+struct full : obstacle {
+  using obstacle::obstacle;
+};
+
 /// Calls `read`, which reads the source at the standby's revision. False: the source has compacted that. A watch that
 /// is already beyond it still brings the next revisions, and any other one ends by itself.
 template <class Read>
@@ -44,6 +49,9 @@ class standby_client {
   standby_client& operator=(const standby_client&) = delete;
   ~standby_client();
 
+  /// From now on, an answer of any other cluster throws a failure.
+  void expect(cluster_id only) { expected_ = only; }
+
   /// Reads the state, and forgets unsent changes of the report and the checkpoint.
   void load();
   // The state as of the last answer.
@@ -54,6 +62,9 @@ class standby_client {
   [[nodiscard]] bool is_copying() const { return head().phase == kv::standby_phase::copying; }
   /// Whether this object sent the last step.
   [[nodiscard]] bool is_own() const { return notes_.writer() == writer_; }
+  [[nodiscard]] std::uint64_t own_steps() const { return own_steps_; }
+  /// The source, by the checkpoint.
+  [[nodiscard]] mirror::cluster_identity source() const { return {notes_.cluster(), !notes_.source_is_etcd()}; }
   [[nodiscard]] bool owns_fence(std::uint64_t id) const;
   /// Whether a backup was made during a promotion, which a restore has ended. The fences then belong to the original.
   [[nodiscard]] bool has_foreign_promotion() const;
@@ -66,6 +77,8 @@ class standby_client {
   [[nodiscard]] kv::step_outcome attempt(step_body what);
   /// Likewise, but throws start_over unless it was applied, and `stopped` if it contradicts the standby's keys.
   void send(step_body what);
+  /// Reports now and then during long work, because a silent replicator makes its source look lost.
+  void show_life();
   /// False: the present request is not `from`, or the keyspace is no standby.
   bool request(kv::steps::request r);
 
@@ -93,6 +106,7 @@ class standby_client {
  private:
   [[nodiscard]] coro::task<void> open();
   [[nodiscard]] coro::task<void> close();
+  [[nodiscard]] coro::task<client::call_result> ask(const client::client_body* body);
   [[nodiscard]] static std::string explain(const client::call_error& e);
   kv::step_outcome exchange(const kv::command& c);
   void adopt_report();
@@ -101,6 +115,10 @@ class standby_client {
   const std::uint64_t writer_ = new_id();
   std::unique_ptr<client::client> client_; ///< belongs to the loop
   bool has_answered_ = false;
+  cluster_id answered_by_; ///< the cluster of the last answer
+  cluster_id expected_;
+  std::uint64_t own_steps_ = 0;
+  coro::time_point stepped_;
 
   kv::standby_answer state_{.head = std::make_shared<const kv::standby_head>()};
   revision current_;

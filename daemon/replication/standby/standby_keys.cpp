@@ -13,6 +13,10 @@ namespace {
 
 constexpr std::size_t anchor_bytes_max = 512;
 
+std::size_t bytes_of(const mvccpb::KeyValue& pair) {
+  return pair.key().size() + pair.value().size();
+}
+
 /// etcd overlooks some transactions that change a key twice. A store cannot hold both versions.
 bool changes_a_key_twice(const std::vector<kv::source_record>& records) {
   absl::flat_hash_set<std::pair<std::uint64_t, std::string_view>> seen;
@@ -34,14 +38,31 @@ void standby_keys::check_room() {
   mirror::pb::RangeRequest rest;
   rest.set_key(std::string(kv::no_end));
   rest.set_range_end(std::string(kv::no_end));
-  for (std::uint64_t bytes = 0; quota_bytes != 0;) {
+  mvccpb::KeyValue largest;
+  for (std::uint64_t bytes = 0;;) {
     const mirror::pb::RangeResponse& page = pages.read(rest);
-    for (const mvccpb::KeyValue& pair : page.kvs())
-      bytes += pair.key().size() + pair.value().size() + kv::record_overhead;
-    if (bytes > quota_bytes)
+    target_.show_life();
+    for (const mvccpb::KeyValue& pair : page.kvs()) {
+      bytes += bytes_of(pair) + kv::record_overhead;
+      if (bytes_of(pair) > bytes_of(largest)) largest = pair;
+    }
+    if (quota_bytes != 0 && bytes > quota_bytes)
       throw obstacle("the standby needs a new copy, which exceeds its quota. It keeps the old one until that fits");
-    if (!page.more() || page.kvs().empty()) return;
+    if (!page.more() || page.kvs().empty()) break;
     rest.set_key(page.kvs().rbegin()->key() + '\0');
+  }
+  if (bytes_of(largest) != 0) check_size(largest);
+}
+
+/// No call tells the limit of a request. But a whole standby ignores the keys of a copy, after it has checked their
+/// size.
+void standby_keys::check_size(const mvccpb::KeyValue& pair) {
+  QUORUMD_INVARIANT(!target_.is_copying(), "a standby that copies would take the key");
+  try {
+    if (target_.attempt(kv::steps::copy_keys{.records = {record_of(pair)}}) != kv::step_outcome::misplaced)
+      throw start_over{};
+  } catch (const full&) {
+    return; // the new copy frees that space
   }
 }
 

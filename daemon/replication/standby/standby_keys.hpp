@@ -24,7 +24,7 @@ class standby_keys {
   /// Whether a revision is staged in part. No page may be copied meanwhile.
   [[nodiscard]] bool is_staging() const { return bool(staged_at_); }
 
-  /// Throws an obstacle if the source's keys exceed the standby's quota. It reads them for that.
+  /// Throws an obstacle if a new copy would exceed the standby's quota, or its limit of a request. It reads all keys.
   void check_room();
   void copy_page();
   /// Applies the revisions up to `through`. The first one may be the rest of the staged revision.
@@ -33,6 +33,7 @@ class standby_keys {
   void stage(const source_changes& part, revision at);
 
  private:
+  void check_size(const mvccpb::KeyValue& pair);
   [[nodiscard]] std::vector<kv::source_record> copied_part(const source_changes& changes) const;
   void stage(const std::vector<kv::source_record>& records);
   /// The latest put is the first one that a restored source lacks.

@@ -65,6 +65,7 @@ verifier::verdict verifier::compare_page(const std::string& from, const std::str
       range.set_limit(1);
     if (mirror::is_too_large(s)) throw obstacle("a value of the source is too large for quorumd");
     source_.check(s, theirs.header());
+    target_.show_life();
     for (const mvccpb::KeyValue& pair : theirs.kvs()) {
       if (is_beyond(pair.key())) break;
       while (when == source_at::later && own != page.kvs.end() && own->key < pair.key()) ++own; // deleted since
@@ -74,6 +75,8 @@ verifier::verdict verifier::compare_page(const std::string& from, const std::str
     }
     more = theirs.more() && !theirs.kvs().empty() && !is_beyond(theirs.kvs().rbegin()->key());
     if (more) range.set_key(theirs.kvs().rbegin()->key() + '\0');
+    if (theirs.ByteSizeLong() < page_bytes / 2)
+      range.set_limit(std::min<std::int64_t>(2 * range.limit(), page_keys + 1));
   }
   if (when == source_at::same && own != page.kvs.end()) v.different = own->key;
   return v;
