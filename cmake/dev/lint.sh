@@ -72,7 +72,7 @@ cmd_tidy() {
   esac
   [ $((${#files[@]} + ${#older[@]})) -gt 0 ] || return 0
   build_type tidy build.ninja
-  mapfile -t generated < <(ninja -C build/tidy -t targets all | sed -nE 's/^([^/].*\.(capnp|pb)\.h): .*/\1/p')
+  mapfile -t generated < <(ninja -C build/tidy -t targets all | sed -nE 's/^([^/].*(\.capnp|\.pb|_generated)\.h): .*/\1/p')
   build_type tidy "${generated[@]}"
   tests/tidy/batches clang-tidy-22 build/tidy "$(jobs_max)" "${files[@]}" || status=1
   # These differ from commit to commit. In the batches of the new sources, they would invalidate the cached results.
