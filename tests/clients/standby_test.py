@@ -14,10 +14,11 @@ import subprocess
 import tarfile
 import threading
 import time
+import types
 import unittest
 
 from cluster import PATIENCE, QUORUMD, STEADY, Cluster, eventually, freeze, run
-from etcd_like import ALL, AS_ETCD, ETCD, Client, EtcdLikeTest, delete, grpc, put, quorumd, rpc
+from etcd_like import ALL, AS_ETCD, ETCD, Client, EtcdLikeTest, delete, etcdctl, grpc, put, quorumd, rpc
 from mirror_rig import SlowLine, back_up, leases_of, lock, restore
 
 OFFSETS = itertools.count(2)
@@ -421,6 +422,18 @@ class Limits(StandbyTest):
         self.promote(source, target)
         self.assertEqual(target.client().lease(lease)[0], 300)
 
+    def test_leases_count_when_it_decides_whether_a_new_copy_fits(self):
+        source, target, a = self.small_pair()
+        a.write(put(b"a"))
+        self.end(self.following(source, target))
+        quorumd("--endpoint", target.url(), "settings", "history.bytes_max=1MiB", "storage.quota_bytes=2MiB")
+        for n in range(1, 1001):
+            a.grant(n, 3600)
+            a.write(put(b"%d" % n, bytes(1850), n))
+        a.compact(a.revision())
+        self.replicator(source, target, "--overwrite")
+        eventually(lambda: "keeps the old one" in "".join(state(target)["blockers"]))
+
     def test_the_longest_keys_are_verified(self):
         source, target = self.pair()
         for key in (b"a", b"b", b"c"):
@@ -751,6 +764,47 @@ class MovedAddresses(StandbyTest):
                 with self.subTest(source=kind, heir=heir, moment=moment):
                     self.move(kinds[kind], kinds.get(heir), moment)
                 self.doCleanups()
+
+    def test_a_wrong_address_beside_a_right_one_changes_nothing(self):
+        for kind, heir_kind in itertools.product((ETCD, AS_ETCD), repeat=2):
+            with self.subTest(source=kind, heir=heir_kind):
+                source, target = self.pair(kind)
+                heir = self.cluster(heir_kind).start()
+                source.ctl("put", "a", "1")
+                for _ in range(5):
+                    heir.ctl("put", "a", "1")
+                line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+                both = types.SimpleNamespace(urls=lambda line=line, source=source: f"{line.urls()},{source.urls()}")
+                running = self.following(both, target, revision=2)
+                line.to = heir.ip, heir.port
+                if kind == ETCD:
+                    self.begin_promotion(target)
+                    self.end(running)
+                    running = self.replicator(both, target, "--overwrite")
+                    run(standby(target, "promote", "--abort"))
+                    source.kill(0)
+                    eventually(lambda c=target: not state(c)["replicator"])
+                    source.start()
+                    self.assertEqual(reaches(target, source.client().write(put(b"b")))["revision"], 3)
+                    self.assertIsNone(running.poll())
+                else:
+                    run(standby(target, "promote"))
+                    self.assert_refused(lambda c=source: c.client().write(put(b"x")), "is a standby")
+                heir.client().write(put(b"x"))
+            self.doCleanups()
+
+    def test_a_source_that_is_restored_with_a_new_id_stops_the_running_replicator(self):
+        source, target = self.pair()
+        source.client().write(put(b"a"))
+        source.ctl("snapshot", "save", source.folder / "old")
+        source.client().write(put(b"b"))
+        running = self.following(source, target)
+        source.kill(0)
+        shutil.rmtree(source.data())
+        etcdctl("snapshot", "restore", source.folder / "old", *source.identity(0), "--initial-cluster-token=new")
+        source.start()
+        self.assertIn("may have the only copy", running.communicate(timeout=PATIENCE)[1])
+        self.assertEqual(running.returncode, 71)
 
     def move(self, kind, heir_kind, moment):
         source, target = self.pair(kind)

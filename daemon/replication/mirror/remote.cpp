@@ -7,20 +7,23 @@ namespace quorumd::mirror {
 
 using google::protobuf::MessageLite;
 
+constexpr const char* belongs_to_another = " belongs to another cluster than before. Check the endpoints";
+
 std::unique_ptr<grpc_line> remote::dial() const {
   return std::make_unique<grpc_line>(side_, endpoint());
 }
 
 std::unique_ptr<grpc_line> remote::open_stream(const char* method, const MessageLite& request) {
   auto line = dial();
+  if (expected_) {
+    if (const auto [s, is_expected] = ask_identity(*line, token_); !is_expected && !is_denied(s)) {
+      line_.reset(); // the next call finds an endpoint that still leads to the cluster
+      ++interruptions_;
+      throw start_over{};
+    }
+  }
   line->begin(std::string("/etcdserverpb.") + method, framed(request.SerializeAsString()), token_);
   return line;
-}
-
-std::unique_ptr<grpc_line> remote::turn_into_stream(const char* method, const MessageLite& request) {
-  if (!line_) throw failure(name() + " has closed its connection");
-  line_->begin(std::string("/etcdserverpb.") + method, framed(request.SerializeAsString()), token_);
-  return std::move(line_);
 }
 
 std::vector<grpc_reply> remote::exchange(const char* method, std::vector<std::string> bodies) {
@@ -39,24 +42,48 @@ grpc_status remote::parse(const grpc_reply& reply, MessageLite& answer) {
   return reply.status;
 }
 
-grpc_status remote::connect() {
-  line_ = dial();
-  if (grpc_status s = log_in(); s.code != grpc_code::ok || !expected_) return s;
+outcome<bool> remote::ask_identity(grpc_line& line, const std::string& token) const {
   pb::StatusRequest request;
   request.mutable_quorumd_history();
+  const auto reply =
+      line.exchange("/etcdserverpb.Maintenance/Status", {framed(request.SerializeAsString())}, token, patience_)
+          .front();
+  if (!reply) return {{grpc_code::unavailable, "it did not answer in time"}};
   pb::StatusResponse answer;
-  grpc_status s = parse(exchange("Maintenance/Status", {framed(request.SerializeAsString())}).front(), answer);
-  if (is_denied(s)) return {}; // such a user can only read keys, and those answers name their cluster
-  if (s.code != grpc_code::ok) return s;
-  strangers_ = identity_in(answer) == *expected_ ? 0 : strangers_ + 1;
-  if (strangers_ == 0) return {};
-  if (strangers_ < side_.endpoints.size()) return {grpc_code::unavailable, "it belongs to another cluster"};
-  line_.reset();
-  throw another_cluster();
+  const grpc_status s = parse(*reply, answer);
+  return {s, s.code == grpc_code::ok && identity_in(answer) == expected_};
 }
 
-failure remote::another_cluster() const {
-  return failure(name() + " belongs to another cluster than before. Check the endpoints");
+/// A stranger that tells its id without a log-in does not get the password.
+grpc_status remote::connect() {
+  line_ = dial();
+  if (!expected_) return log_in();
+  const std::size_t at = turn_ % side_.endpoints.size();
+  strangers_.erase(at);
+  auto [s, is_expected] = ask_identity(*line_, {});
+  const bool needs_user = refuses_user(s);
+  if (is_expected || needs_user) s = log_in();
+  if (needs_user && s.code == grpc_code::ok) {
+    const outcome<bool> again = ask_identity(*line_, token_);
+    if (is_denied(again.status)) return {}; // such a user can only read keys, and those answers name their cluster
+    s = again.status;
+    is_expected = again.answer;
+  }
+  if (is_expected || (s.code != grpc_code::ok && !refuses_user(s))) return s;
+  strangers_.insert(at);
+  if (strangers_.size() < side_.endpoints.size())
+    return {grpc_code::unavailable, s.code == grpc_code::ok ? "it belongs to another cluster" : s.text};
+  strangers_.clear();
+  if (s.code != grpc_code::ok) return s;
+  line_.reset();
+  throw replaced_cluster(name() + belongs_to_another);
+}
+
+void remote::forget_cluster() {
+  expected_.reset();
+  cluster_ = 0;
+  line_.reset();
+  ++interruptions_;
 }
 
 grpc_status remote::log_in() {
@@ -122,7 +149,7 @@ void remote::check(const grpc_status& s, const pb::ResponseHeader& h) {
   if (mentions(s, "future revision")) throw start_over{.must_verify = true}; // the cluster was restored
   if (s.code != grpc_code::ok) throw failure(name() + ": " + s.text);
   if (cluster_ == 0) cluster_ = h.cluster_id();
-  if (h.cluster_id() != cluster_) throw another_cluster();
+  if (h.cluster_id() != cluster_) throw failure(name() + belongs_to_another);
 }
 
 std::optional<pb::StatusResponse> status_of(remote& cluster, kv::history_point point) {

@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -57,6 +58,11 @@ struct cluster_identity {
   return {r.header().cluster_id(), r.has_quorumd_history()};
 }
 
+/// No endpoint leads to the expected cluster any more, as after its restore from a backup.
+struct replaced_cluster : failure {
+  using failure::failure;
+};
+
 class remote;
 
 /// Asks for etcd's status. quorumd also says whether the point is in its past. Nothing: the user may not ask. The
@@ -70,9 +76,11 @@ class remote {
   explicit remote(const side& s)
       : side_(s) {}
 
-  /// From now on, each new connection for calls must first show that it leads to this cluster, because an address may
-  /// move. If no endpoint does, a call throws a failure.
+  /// From now on, each new connection must first show that it leads to this cluster, because an address may move.
+  /// Others count as down. If every endpoint leads elsewhere, a call throws replaced_cluster.
   void expect(cluster_identity only) { expected_ = only; }
+  /// The next call accepts any cluster.
+  void forget_cluster();
 
   /// Returns only outcomes that another attempt would not change.
   [[nodiscard]] grpc_status attempt(const char* method, const google::protobuf::MessageLite& request,
@@ -103,10 +111,6 @@ class remote {
   [[nodiscard]] std::unique_ptr<grpc_line> open_stream(const char* method,
                                                        const google::protobuf::MessageLite& request);
 
-  /// Likewise, on the connection of the last call, which has shown its cluster. That call must have been answered.
-  [[nodiscard]] std::unique_ptr<grpc_line> turn_into_stream(const char* method,
-                                                            const google::protobuf::MessageLite& request);
-
   [[nodiscard]] const side& settings() const { return side_; }
   /// Known after the first call.
   [[nodiscard]] std::uint64_t cluster() const { return cluster_; }
@@ -119,7 +123,8 @@ class remote {
   [[nodiscard]] std::unique_ptr<grpc_line> dial() const;
   [[nodiscard]] grpc_status connect();
   [[nodiscard]] grpc_status log_in();
-  [[nodiscard]] failure another_cluster() const;
+  /// The answer: whether the server belongs to the expected cluster.
+  [[nodiscard]] outcome<bool> ask_identity(grpc_line& line, const std::string& token) const;
   [[nodiscard]] std::vector<grpc_reply> exchange(const char* method, std::vector<std::string> bodies);
   [[nodiscard]] static grpc_status parse(const grpc_reply& reply, google::protobuf::MessageLite& answer);
   [[nodiscard]] bool may_pass(const grpc_status& s) const;
@@ -131,7 +136,7 @@ class remote {
   coro::duration patience_ = side_.timeout;
   std::uint64_t cluster_ = 0;
   std::optional<cluster_identity> expected_;
-  std::size_t strangers_ = 0; ///< connections in a row that led to another cluster
+  std::set<std::size_t> strangers_; ///< the endpoints whose last connection led elsewhere, or refused the user
   std::uint64_t interruptions_ = 0;
 };
 

@@ -34,8 +34,11 @@ bool download(const mirror::side& from, mirror::cluster_identity only, storage::
   mirror::remote source(from);
   source.expect(only);
   pb::AuthRoleListResponse ignored;
-  (void)source.attempt("Auth/RoleList", pb::AuthRoleListRequest(), ignored); // logs in at a member that is current
-  const auto stream = source.turn_into_stream("Maintenance/Snapshot", pb::SnapshotRequest());
+  // This logs in at a member that is current.
+  if (const auto s = source.attempt("Auth/RoleList", pb::AuthRoleListRequest(), ignored);
+      s.code != mirror::grpc_code::ok && !mirror::is_denied(s))
+    throw failure(source.name() + ": " + s.text);
+  const auto stream = source.open_stream("Maintenance/Snapshot", pb::SnapshotRequest());
   std::uint64_t bytes = 0;
   for (coro::time_point heard = from.loop.now();
        !stop.stop_requested() && from.loop.now() - heard < snapshot_silence_max;) {

@@ -20,11 +20,11 @@ using alarm = mirror::pb::AlarmMember;
 constexpr std::array fence_alarms{mirror::pb::NOSPACE, mirror::pb::CORRUPT};
 class etcd_fence final : public fence {
  public:
-  etcd_fence(mirror::remote& source, coro::network& plain, standby_client& target)
-      : source_(source)
+  etcd_fence(mirror::key_span& source, coro::network& plain, standby_client& target)
+      : source_(source.cluster())
       , target_(target)
-      , source_keys_(source.settings())
-      , members_(source, plain, target) {}
+      , source_keys_(source)
+      , members_(source_, plain, target) {}
 
   revision raise() override {
     members_.note();
@@ -86,14 +86,14 @@ class etcd_fence final : public fence {
 
   mirror::remote& source_;
   standby_client& target_;
-  mirror::key_span source_keys_;
+  mirror::key_span& source_keys_;
   etcd_members members_;
   std::vector<alarm> found_;
 };
 
 } // namespace
 
-std::unique_ptr<fence> make_etcd_fence(mirror::remote& source, coro::network& plain, standby_client& target) {
+std::unique_ptr<fence> make_etcd_fence(mirror::key_span& source, coro::network& plain, standby_client& target) {
   return std::make_unique<etcd_fence>(source, plain, target);
 }
 

@@ -118,7 +118,9 @@ fence::service etcd_members::ask(const coro::endpoint& at) {
   mirror::pb::StatusResponse status;
   const mirror::grpc_status s = c->member.attempt("Maintenance/Status", request, status);
   if (s.code == mirror::grpc_code::ok) {
-    if (mirror::identity_in(status) != target_.source()) return fence::service::ended;
+    if (status.has_quorumd_history()) return fence::service::ended;
+    if (mirror::identity_in(status) != target_.source())
+      return fence::service::unknown; // its clients would write there
     const bool has_written = mirror::revision_of(status.header().revision()) > target_.current();
     return has_written ? fence::service::unfenced : fence::service::continues;
   }

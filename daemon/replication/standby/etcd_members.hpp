@@ -11,7 +11,7 @@ namespace quorumd::standby {
 /// Finds out when the last member of a fenced etcd has stopped.
 ///
 /// A member without a quorum still serves reads, and a frozen one will again. So an address counts as stopped only if
-/// it takes no connection, closes it, or belongs to another cluster. A stopping member serves on for seconds after it
+/// it takes no connection, closes it, or belongs to quorumd. A stopping member serves on for seconds after it
 /// has closed a client port, and a forwarded port keeps its old connections. etcd closes its port for other members
 /// last, so that one must be closed too, or belong to quorumd.
 class etcd_members {

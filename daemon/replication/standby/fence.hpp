@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/replication/mirror/key_span.hpp"
 #include "daemon/replication/standby/standby_client.hpp"
 
 #include <memory>
@@ -45,7 +46,7 @@ class fence {
 };
 
 /// etcd's CORRUPT alarm stops writes and the expiry of leases, but no reads. So its members must be stopped too.
-[[nodiscard]] std::unique_ptr<fence> make_etcd_fence(mirror::remote& source, coro::network& plain,
+[[nodiscard]] std::unique_ptr<fence> make_etcd_fence(mirror::key_span& source, coro::network& plain,
                                                      standby_client& target);
 /// The source becomes a standby of the target.
 [[nodiscard]] std::unique_ptr<fence> make_keyspace_fence(const native_side& source, standby_client& target);

@@ -12,6 +12,8 @@ namespace {
 /// etcd counts an entry as applied only after its revision is visible.
 constexpr std::int64_t surplus_margin = 2;
 
+constexpr const char* advice = ". Give --from the addresses of the source's own members";
+
 std::int64_t signed_value(revision r) {
   return static_cast<std::int64_t>(r.value());
 }
@@ -49,17 +51,23 @@ sighting lineage::look() {
   }
 }
 
-/// A restored source may have a new id, and judge() decides about it. But only the source itself can lift its fence.
 void lineage::admit(mirror::cluster_identity found, bool is_standby) {
-  const checkpoint& known = target_.notes();
-  const bool may_be_fenced =
-      !known.fences().empty() && (target_.head().request != kv::standby_request::none || known.may_be_fenced());
-  if (known.cluster() != 0 && found != target_.source() && (is_standby || may_be_fenced))
-    throw failure(source_.cluster().name() +
-                  (is_standby ? " is a standby, perhaps this one," : " is another cluster,") + " and not the source" +
-                  (may_be_fenced ? ", which may be fenced" : "") +
-                  ". Give --from the addresses of the source's own members");
+  if (is_standby && target_.notes().cluster() != 0 && found != target_.source())
+    throw failure(source_.cluster().name() + " is a standby, perhaps this one, and not the source" + advice);
   source_.cluster().expect(found);
+}
+
+void lineage::expect_known_source() {
+  if (target_.head().phase != kv::standby_phase::none && target_.notes().cluster() != 0)
+    source_.cluster().expect(target_.source());
+}
+
+/// Only the source itself can lift its fence.
+void lineage::consider_successor() {
+  const checkpoint& known = target_.notes();
+  if (!known.fences().empty() && (target_.head().request != kv::standby_request::none || known.may_be_fenced()))
+    throw failure(source_.cluster().name() + " is another cluster than the source, which may be fenced" + advice);
+  source_.cluster().forget_cluster();
 }
 
 /// Null: nothing speaks against the source.

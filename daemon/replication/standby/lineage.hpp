@@ -33,6 +33,12 @@ class lineage {
       , target_(target)
       , keys_(keys) {}
 
+  /// Accepts only the cluster in the checkpoint, if that has one.
+  void expect_known_source();
+  /// All endpoints lead to another cluster. That may be the restored source, so judge() gets to see it. Throws a
+  /// failure while a fence may stand.
+  void consider_successor();
+
   /// Includes every write that was acknowledged before the call. Throws a failure if the endpoints lead to a cluster
   /// that cannot be the source. All later connections must lead to the same one.
   [[nodiscard]] sighting look();

@@ -114,9 +114,9 @@ void promotion::settle() {
   parts_.accounts.maintain();
   if (!has_accounts()) return;
   if (!parts_.leases.reconcile()) throw refusal(leases_unlisted);
-  const std::uint64_t interruptions = parts_.source.interruptions();
+  const std::uint64_t interruptions = parts_.source.cluster().interruptions();
   if (!parts_.history.judge(parts_.history.look()) || !the_fence().confirm() ||
-      parts_.source.interruptions() != interruptions)
+      parts_.source.cluster().interruptions() != interruptions)
     throw start_over{};
   target_.notes().set_stage(checkpoint::CAUGHT_UP);
   target_.send(kv::steps::note{});

@@ -17,7 +17,7 @@ namespace quorumd::standby {
 class promotion {
  public:
   struct parts {
-    mirror::remote& source;
+    mirror::key_span& source;
     standby_client& target;
     lineage& history;
     verifier& keys;

@@ -39,6 +39,7 @@ void replicator::run() {
   target_.load();
   // A supervisor starts it again after a promotion. With another source, somebody wants a new standby.
   if (is_promoted() && target_.report().source != name_of_source(plan_.from)) steps_before_ = target_.head().sequence;
+  lineage_.expect_known_source();
   while (!is_promoted()) {
     const coro::time_point began = target_.now();
     try {
@@ -50,6 +51,8 @@ void replicator::run() {
       must_copy_ = must_copy_ || (why.lacks_history && !why.is_too_large);
     } catch (const obstacle& why) {
       meet_obstacle(why.what(), began);
+    } catch (const mirror::replaced_cluster&) {
+      lineage_.consider_successor();
     } catch (const stopped& why) {
       if (!plan_.overwrite) stop(why);
       target_.tell(why.what());
@@ -174,7 +177,7 @@ void replicator::resume() {
 }
 
 void replicator::begin_copy() {
-  if (target_.keys() != 0 && !target_.is_copying() && !plan_.overwrite) keys_.check_room();
+  if (target_.keys() != 0 && !target_.is_copying()) keys_.check_room();
   const std::uint64_t before_ms = target_.unix_ms();
   const sighting seen = lineage_.look();
   check_source();

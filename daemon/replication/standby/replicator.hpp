@@ -49,7 +49,7 @@ class replicator {
   verifier verifier_{source_.cluster(), target_};
   lineage lineage_{source_, target_, verifier_};
   account_copy accounts_{source_.cluster(), target_, plan_.scratch};
-  promotion promotion_{plan_, {source_.cluster(), target_, lineage_, verifier_, leases_, accounts_}};
+  promotion promotion_{plan_, {source_, target_, lineage_, verifier_, leases_, accounts_}};
 
   engine engine_{replication::oversized::write};
   std::optional<mirror::change_feed> feed_;

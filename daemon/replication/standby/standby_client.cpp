@@ -43,6 +43,7 @@ standby_client::~standby_client() {
 
 coro::task<void> standby_client::open() {
   client::client_options options = side_.options;
+  std::ranges::rotate(options.endpoints, options.endpoints.begin() + std::ptrdiff_t(first_endpoint_));
   options.patient = true;
   options.lasting = true;
   client_ = std::make_unique<client::client>(side_.loop, side_.network, side_.thread.entropy(), std::move(options));
@@ -68,10 +69,17 @@ coro::task<client::call_result> standby_client::ask(const client::client_body* b
 }
 
 client::call_result standby_client::call(const client::client_body& body, bool needs_space) {
+  std::size_t strangers = 0;
   for (bool has_failed = false;;) {
     client::call_result answer = side_.thread.result_of(side_.loop, ask(&body));
-    if (answer.has_value() && expected_ && answered_by_ != expected_)
-      throw failure(name() + " leads to another cluster than the one that the standby follows");
+    if (answer.has_value() && expected_ && answered_by_ != expected_) {
+      if (++strangers == side_.options.endpoints.size())
+        throw failure(name() + " leads to another cluster than the one that the standby follows");
+      first_endpoint_ = (first_endpoint_ + 1) % side_.options.endpoints.size();
+      side_.thread.finish(side_.loop, close());
+      side_.thread.finish(side_.loop, open());
+      continue;
+    }
     const bool may_pass =
         answer.has_error() && !answer.error().refuses_log_in() &&
         (answer.error().is_transient() || (answer.error().code() == wire::request_errc::no_space && !needs_space));

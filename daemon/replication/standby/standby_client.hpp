@@ -49,7 +49,7 @@ class standby_client {
   standby_client& operator=(const standby_client&) = delete;
   ~standby_client();
 
-  /// From now on, an answer of any other cluster throws a failure.
+  /// From now on, it leaves an endpoint of any other cluster. If all are such, a call throws a failure.
   void expect(cluster_id only) { expected_ = only; }
 
   /// Reads the state, and forgets unsent changes of the report and the checkpoint.
@@ -117,6 +117,7 @@ class standby_client {
   bool has_answered_ = false;
   cluster_id answered_by_; ///< the cluster of the last answer
   cluster_id expected_;
+  std::size_t first_endpoint_ = 0;
   std::uint64_t own_steps_ = 0;
   coro::time_point stepped_;
 

@@ -12,6 +12,9 @@ namespace quorumd::standby {
 namespace {
 
 constexpr std::size_t anchor_bytes_max = 512;
+/// As a quota counts a lease, and a key's attachment to it.
+constexpr std::uint64_t lease_overhead = 160;
+constexpr std::uint64_t attachment_overhead = 16;
 
 std::size_t bytes_of(const mvccpb::KeyValue& pair) {
   return pair.key().size() + pair.value().size();
@@ -39,11 +42,13 @@ void standby_keys::check_room() {
   rest.set_key(std::string(kv::no_end));
   rest.set_range_end(std::string(kv::no_end));
   mvccpb::KeyValue largest;
+  absl::flat_hash_set<std::int64_t> leases;
   for (std::uint64_t bytes = 0;;) {
     const mirror::pb::RangeResponse& page = pages.read(rest);
     target_.show_life();
     for (const mvccpb::KeyValue& pair : page.kvs()) {
       bytes += bytes_of(pair) + kv::record_overhead;
+      if (pair.lease() != 0) bytes += attachment_overhead + (leases.insert(pair.lease()).second ? lease_overhead : 0);
       if (bytes_of(pair) > bytes_of(largest)) largest = pair;
     }
     if (quota_bytes != 0 && bytes > quota_bytes)
