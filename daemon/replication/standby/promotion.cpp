@@ -25,6 +25,10 @@ bool promotion::awaits_stop() const {
   return target_.notes().stage() == checkpoint::CAUGHT_UP && target_.head().request == kv::standby_request::promote;
 }
 
+bool promotion::needs_no_source() const {
+  return awaits_stop() || (target_.head().request == kv::standby_request::abort && target_.notes().fences().empty());
+}
+
 fence& promotion::the_fence() {
   if (!fence_)
     fence_ = target_.notes().source_is_etcd() ? make_etcd_fence(parts_.source, plan_.plain, target_)

@@ -32,7 +32,7 @@ class promotion {
   /// Forgets what is not in the checkpoint.
   void restart() { phase_ = phase::idle; }
   /// Whether the next phase needs no call that waits for the source, which may have been stopped for good.
-  [[nodiscard]] bool awaits_stop() const;
+  [[nodiscard]] bool needs_no_source() const;
   /// Whether advance() has work, so that the caller should not wait long for events.
   [[nodiscard]] bool is_requested() const { return target_.head().request != kv::standby_request::none; }
   void advance();
@@ -48,6 +48,7 @@ class promotion {
     settling,    ///< it gets the last users
   };
 
+  [[nodiscard]] bool awaits_stop() const;
   [[nodiscard]] fence& the_fence();
   void promote();
   [[nodiscard]] bool has_accounts();

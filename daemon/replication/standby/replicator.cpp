@@ -128,7 +128,7 @@ void replicator::advance() {
     target_.notes().set_stage(checkpoint::FOLLOWING);
     target_.notes().clear_fences();
   }
-  if (promotion_.awaits_stop()) {
+  if (promotion_.needs_no_source()) {
     has_claimed_ = true;
     return promotion_.advance();
   }
