@@ -77,11 +77,16 @@ bool tenant_move::expect_write(const std::string& when) {
   return host_.finish("a moving tenant's write " + when);
 }
 
+/// A standby that lags may still get the leases that the missing revisions name.
 bool tenant_move::have_leases_ended() const {
-  for (const place& p : places_)
-    for (const node_id id : p.nodes.with_data())
-      if (const kv::store* const s = p.store_at(id); s != nullptr && s->leases().size() != 0) return false;
-  return true;
+  std::array<revision, 2> newest{};
+  for (std::size_t i = 0; i != newest.size(); ++i)
+    for (const node_id id : places_[i].nodes.with_data())
+      if (const kv::store* const s = places_[i].store_at(id)) {
+        if (s->leases().size() != 0) return false;
+        newest[i] = std::max(newest[i], s->current());
+      }
+  return newest[0] == newest[1];
 }
 
 bool tenant_move::are_both_standbys() const {
