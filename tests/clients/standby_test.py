@@ -494,6 +494,17 @@ class Users(StandbyTest):
         eventually(lambda: quorumd("--endpoint", target.url(), "--user", "app:secret", "get", "a", "--stale"))
         self.assertEqual(rpc.KVStub(b.channel).Range(rpc.RangeRequest(key=b"a", serializable=True), metadata=[("token", token)]).count, 1)
 
+    def test_a_changed_password_is_named_although_a_member_is_down(self):
+        source, target = self.cluster(ETCD, 3).start(), self.cluster(AS_ETCD).start()
+        for line in ("user add root:sesame", "user grant-role root root", "put a 1", "auth enable"):
+            source.ctl(*line.split(" "))
+        source.kill(2)
+        eventually(lambda: source.ctl("--user=root:sesame", "put", "a", "2"))
+        running = self.replicator(source, target, "--from-user=root:sesame")
+        reaches(target, 3, "--user=root:sesame")
+        source.ctl("--user=root:sesame", "user", "passwd", "root", "--interactive=false", stdin="other\n")
+        self.assertIn("authentication failed", running.communicate(timeout=PATIENCE)[1].splitlines()[-1])
+
     def test_a_source_without_authentication_leaves_that_of_the_standby_on(self):
         source, target = self.pair()
         source.ctl("role", "add", "leftover")
@@ -779,6 +790,8 @@ class MovedAddresses(StandbyTest):
                 line.to = heir.ip, heir.port
                 if kind == ETCD:
                     self.begin_promotion(target)
+                    if heir_kind == ETCD:
+                        eventually(lambda c=target: "another cluster of etcd" in (state(c)["trouble"] or ""))
                     self.end(running)
                     running = self.replicator(both, target, "--overwrite")
                     run(standby(target, "promote", "--abort"))

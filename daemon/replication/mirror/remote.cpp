@@ -7,6 +7,7 @@ namespace quorumd::mirror {
 
 using google::protobuf::MessageLite;
 
+constexpr std::size_t reasons_told_max = 8;
 constexpr const char* belongs_to_another = " belongs to another cluster than before. Check the endpoints";
 
 std::unique_ptr<grpc_line> remote::dial() const {
@@ -69,12 +70,14 @@ grpc_status remote::connect() {
     s = again.status;
     is_expected = again.answer;
   }
-  if (is_expected || (s.code != grpc_code::ok && !refuses_user(s))) return s;
+  if (!is_expected && refuses_user(s)) { // it may be a stranger, so the other endpoints get their turn
+    refusal_ = {turn_, s};
+    return {grpc_code::unavailable, s.text};
+  }
+  if (is_expected || s.code != grpc_code::ok) return s;
   strangers_.insert(at);
-  if (strangers_.size() < side_.endpoints.size())
-    return {grpc_code::unavailable, s.code == grpc_code::ok ? "it belongs to another cluster" : s.text};
+  if (strangers_.size() < side_.endpoints.size()) return {grpc_code::unavailable, "it belongs to another cluster"};
   strangers_.clear();
-  if (s.code != grpc_code::ok) return s;
   line_.reset();
   throw replaced_cluster(name() + belongs_to_another);
 }
@@ -118,6 +121,8 @@ std::vector<grpc_reply> remote::attempt_bodies(const char* method, const std::ve
   std::vector<grpc_reply> replies(bodies.size());
   std::vector<std::size_t> open(bodies.size());
   std::iota(open.begin(), open.end(), 0);
+  std::set<std::string> told;
+  refusal_.reset();
   for (std::size_t failed = 0; !open.empty(); ++turn_) {
     const grpc_status connected = line_ ? grpc_status() : connect();
     std::vector<grpc_reply> latest(open.size(), grpc_reply{connected});
@@ -136,8 +141,14 @@ std::vector<grpc_reply> remote::attempt_bodies(const char* method, const std::ve
     const grpc_status& s = replies[open.front()].status;
     if (s.code != grpc_code::unauthenticated) ++interruptions_; // tokens expire every few minutes
     const bool has_waited = cluster_ == 0 && side_.loop.now() - began >= side_.timeout;
-    if (++failed >= side_.endpoints.size() && (has_waited || side_.gives_up)) break;
-    if (failed == 1 && cluster_ != 0 && !side_.gives_up)
+    const bool gives_up = ++failed >= side_.endpoints.size() && (has_waited || side_.gives_up);
+    if (refusal_ && (gives_up || failed > side_.endpoints.size())) {
+      turn_ = refusal_->first;
+      for (const std::size_t n : open) replies[n].status = refusal_->second;
+      break;
+    }
+    if (gives_up) break;
+    if (cluster_ != 0 && !side_.gives_up && told.size() < reasons_told_max && told.insert(s.text).second)
       side_.tell(name() + ": " + s.text + ". Trying until an endpoint answers");
     side_.thread.sleep(std::chrono::milliseconds(std::min<std::size_t>(20 * failed, 500)));
   }

@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorumd::mirror {
@@ -136,7 +137,8 @@ class remote {
   coro::duration patience_ = side_.timeout;
   std::uint64_t cluster_ = 0;
   std::optional<cluster_identity> expected_;
-  std::set<std::size_t> strangers_; ///< the endpoints whose last connection led elsewhere, or refused the user
+  std::set<std::size_t> strangers_;                            ///< the endpoints whose last connection led elsewhere
+  std::optional<std::pair<std::size_t, grpc_status>> refusal_; ///< of a log-in during this call, with its turn
   std::uint64_t interruptions_ = 0;
 };
 

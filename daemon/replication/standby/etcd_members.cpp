@@ -93,6 +93,7 @@ fence::finding etcd_members::check() {
     const auto e = endpoint_in(address);
     const fence::service one = e ? ask(*e) : fence::service::ended;
     all.is = std::max(all.is, one);
+    if (one == fence::service::foreign) all.foreign = address;
     if (one == fence::service::continues || one == fence::service::refuses) all.answering.push_back(*e);
   }
   const auto is_stopping = [this](const std::string& address) {
@@ -119,8 +120,7 @@ fence::service etcd_members::ask(const coro::endpoint& at) {
   const mirror::grpc_status s = c->member.attempt("Maintenance/Status", request, status);
   if (s.code == mirror::grpc_code::ok) {
     if (status.has_quorumd_history()) return fence::service::ended;
-    if (mirror::identity_in(status) != target_.source())
-      return fence::service::unknown; // its clients would write there
+    if (mirror::identity_in(status) != target_.source()) return fence::service::foreign;
     const bool has_written = mirror::revision_of(status.header().revision()) > target_.current();
     return has_written ? fence::service::unfenced : fence::service::continues;
   }

@@ -4,6 +4,7 @@
 #include "daemon/replication/standby/standby_client.hpp"
 
 #include <memory>
+#include <string>
 #include <vector>
 
 namespace quorumd::standby {
@@ -31,11 +32,13 @@ class fence {
     continues, ///< clients can still read stale keys there, and renew leases
     refuses,   ///< a member answers, but not to the replicator's user
     unknown,   ///< a member runs, but does not answer
+    foreign,   ///< another cluster of etcd has one of its addresses, and would take the clients' writes
     unfenced,  ///< somebody has lifted the fence
   };
   struct finding {
     service is = service::ended;
     std::vector<coro::endpoint> answering{}; ///< the addresses at which the source has answered
+    std::string foreign{};                   ///< with service::foreign: that address
   };
   /// Call it after confirm(). It also returns if the source is gone.
   [[nodiscard]] virtual finding check() = 0;

@@ -130,7 +130,7 @@ void promotion::settle() {
 /// etcd's fence does not stop changes of users. They come along as long as etcd answers, but nothing waits for it.
 void promotion::open() {
   constexpr std::uint64_t report_every_ms = 1000;
-  const auto [source, answering] = the_fence().check();
+  const auto [source, answering, foreign] = the_fence().check();
   if (source == fence::service::unfenced)
     throw refusal("somebody has lifted the fence, and the source has taken writes");
   const bool waits = parts_.accounts.is_fetching() || source != fence::service::ended;
@@ -138,6 +138,9 @@ void promotion::open() {
   const std::uint64_t now_ms = target_.unix_ms();
   if (waits && now_ms - r.reported_ms < report_every_ms) return target_.sleep(20ms);
   if (!answering.empty()) parts_.accounts.fetch_if_changed(answering);
+  if (std::exchange(has_met_foreign_, !foreign.empty())) r.trouble_text.clear();
+  if (has_met_foreign_)
+    r.trouble_text = foreign + " belongs to another cluster of etcd. Point that address to quorumd, or abort";
   if (!parts_.accounts.failure_text().empty()) r.trouble_text = parts_.accounts.failure_text();
   r.reported_ms = now_ms;
   if (source < fence::service::refuses) r.as_of_ms = now_ms;

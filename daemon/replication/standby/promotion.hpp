@@ -66,6 +66,7 @@ class promotion {
   revision goal_; ///< the source's revision, while approaching and once fenced
   coro::time_point goal_set_;
   unsigned approaches_ = 0;
+  bool has_met_foreign_ = false; ///< at the last check of the fence
 };
 
 } // namespace quorumd::standby
