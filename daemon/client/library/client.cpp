@@ -121,3 +121,6 @@ void client::begin_holder(detail::call<std::optional<key_value>> c, std::string 
 }
 
 } // namespace quorumd::v1
+
+// The package's only symbol that Debian 12's libstdc++.so lacks. With its own copy, the library runs there too.
+template void std::string::_M_replace_cold(char*, std::size_t, const char*, std::size_t, std::size_t);
