@@ -138,7 +138,7 @@ class remote {
   std::uint64_t cluster_ = 0;
   std::optional<cluster_identity> expected_;
   std::set<std::size_t> strangers_;                            ///< the endpoints whose last connection led elsewhere
-  std::optional<std::pair<std::size_t, grpc_status>> refusal_; ///< of a log-in during this call, with its turn
+  std::optional<std::pair<std::size_t, grpc_status>> refusal_; ///< the turn and status of a refused log-in
   std::uint64_t interruptions_ = 0;
 };
 
