@@ -1,6 +1,6 @@
 add_subdirectory(types)
 add_subdirectory(raft)
+add_subdirectory(hotstuff)
 if(PROJECT_IS_TOP_LEVEL)
-  add_subdirectory(hotstuff)
   add_subdirectory(storage)
 endif()

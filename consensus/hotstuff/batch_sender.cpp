@@ -39,11 +39,12 @@ void batch_sender::send_once(std::vector<node_id> to, const batch_ref& b, bool i
   is_light ? view_.out.send(std::move(to), b) : view_.out.send_bulk(std::move(to), b);
 }
 
-void batch_sender::supply(node_id to, const block& b, const batch_request& r) {
+void batch_sender::supply(node_id to, const block& b, const batch_request& r, bool heavy) {
   for (const batch_ref& each : b.batches) {
     if (std::ranges::count(r.ids, each->id) == 0) continue;
     const batch_pool::run run = view_.pool.run_of(each->origin);
-    each->sequence <= run.counted + run.light ? view_.out.send({to}, each) : send_once({to}, each, false);
+    if (heavy == (each->sequence <= run.counted + run.light)) continue;
+    heavy ? send_once({to}, each, false) : view_.out.send({to}, each);
   }
 }
 

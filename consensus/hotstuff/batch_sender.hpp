@@ -20,8 +20,8 @@ class batch_sender {
   void send_probe(std::vector<node_id> to);
   /// Call it once `availability` has the receipt.
   void take_echo(node_id from, const receipt& r);
-  /// The member needs these batches for its vote.
-  void supply(node_id to, const block& b, const batch_request& r);
+  /// The member needs these batches for its vote. It gets the heavy ones, or the light ones.
+  void supply(node_id to, const block& b, const batch_request& r, bool heavy);
   void send();
   [[nodiscard]] millis due() const { return probe_at_; }
 

@@ -25,7 +25,7 @@ core::core(const options& o, const crypto& c, application& app, anchor from, jou
     , chain_(app, std::move(from), std::move(kept.blocks))
     , signer_(notary_, kept.state ? kept.state->signer : signer_state())
     , pace_(o.timeout, now)
-    , fetches_(o.timeout / 4)
+    , fetches_(members(), o.timeout / 4)
     , watch_(notary_, kept.state ? kept.state->accusations : std::vector<evidence>())
     , lent_{self_, o.timeout, now_, members(), pace_, pool_, out_} {
   const bool continues = high().epoch == members().epoch;
@@ -80,6 +80,7 @@ void core::stream_lost(node_id id) {
   pace_.count_streams(members(), self_, now_);
   fetches_.forget(id);
   known_.forget(id);
+  downlink_.stream_lost(id);
   too_early_.erase(id);
 }
 
@@ -198,6 +199,7 @@ core::objection core::receive(std::size_t from, const vote& v) {
   const seat& voter = members().seats[from];
   if (v.epoch != members().epoch) return nullptr;
   watch_.note(voter, v);
+  votes_.voted(voter.id);
   if (!ballot_ || v.block != ballot_->offered.block->id || ballot_->voters[from]) return nullptr;
   if (v.at != ballot_->offered.block->at || (voter.id != self_ && !notary_.verify(voter.key, v)))
     return "a vote is invalid";
@@ -280,7 +282,7 @@ core::objection core::receive(std::size_t from, const answer& a) {
   }
   if (grew) learn(self_, certificate(high()));
   moved_ = moved_ || grew;
-  fetches_.answered(sender, grew || committed() > before);
+  fetches_.answered(sender, grew || committed() > before, now_);
   return nullptr;
 }
 
@@ -289,6 +291,7 @@ core::objection core::receive(std::size_t from, const batch_ref& b) {
   if (incomplete_) incomplete_->offered.block = filled_in(incomplete_->offered.block, pool_, b);
   if (!pool_.wants(*b, receipts_.arrived(members().seats[from].id, *b))) return nullptr;
   if (!is_valid(*b)) return "a batch is invalid";
+  downlink_.arrived(members().seats[from].id, *b);
   pool_.add(b, now_);
   return nullptr;
 }
@@ -299,7 +302,10 @@ core::objection core::receive(std::size_t, const evidence& e) {
 }
 
 core::objection core::receive(std::size_t from, const receipt& r) {
-  for (const lane_receipt& each : r.lanes) known_.take(members().seats[from].id, each);
+  for (const lane_receipt& each : r.lanes) {
+    known_.take(members().seats[from].id, each);
+    downlink_.take(each);
+  }
   sender_.take_echo(members().seats[from].id, r);
   return nullptr;
 }
@@ -312,7 +318,8 @@ core::objection core::receive(std::size_t from, const probe& p) {
 core::objection core::receive(std::size_t from, const batch_request& r) {
   if (!ballot_ || ballot_->whole->id != r.block || ballot_->supplied[from]) return nullptr;
   ballot_->supplied.set(from);
-  sender_.supply(members().seats[from].id, *ballot_->whole, r);
+  ballot_->requests[members().seats[from].id] = r;
+  sender_.supply(members().seats[from].id, *ballot_->whole, r, false);
   return nullptr;
 }
 
@@ -379,6 +386,7 @@ void core::seat_members() {
 
 void core::enter(view_number v, std::optional<timeout_certificate> opener) {
   QUORUMD_INVARIANT(v > view() || (v == view_number(1) && high().at.view <= v), "views rise within an epoch");
+  downlink_.view_changed(v > view_number(1) && pace_.reaches(leader()));
   pace_.enter(v, std::move(opener), now_);
   ballot_.reset();
   has_untold_ = false;
@@ -421,12 +429,44 @@ millis core::stream_deadline() const {
   return has_timed_out() || !votes() || leads() ? never : pace_.stream_deadline(leader());
 }
 
+/// Usually a quorum votes without the member, whose copy from the origin is still on its way.
+millis core::supply_at() const {
+  return ballot_ && !ballot_->requests.empty() ? ballot_->offered_at + lent_.timeout / 8 : never;
+}
+
+millis core::stall_deadline() const {
+  return ballot_ && !ballot_->has_stalled ? ballot_->offered_at + lent_.timeout / 2 : never;
+}
+
+/// The block waits for a member that lacks a batch. So the others should have voted.
+void core::note_withheld_votes() {
+  ballot_->has_stalled = true;
+  std::vector<node_id> holders;
+  bool is_incomplete = false;
+  for (std::size_t at = 0; at < members().seats.size(); ++at) {
+    const seat& s = members().seats[at];
+    if (ballot_->voters[at] || s.weight == 0 || s.id == self_ || !pace_.reaches(s.id)) continue;
+    const auto lacks = [&](const batch_ref& b) {
+      return b->origin != s.id && b->size() > light_bytes() && known_.lacks(s.id, *b);
+    };
+    if (std::ranges::any_of(ballot_->whole->batches, lacks))
+      is_incomplete = true;
+    else
+      holders.push_back(s.id);
+  }
+  if (!is_incomplete) return;
+  for (const node_id id : holders) votes_.withheld(id, now_);
+}
+
 void core::keep_time() {
+  if (now_ >= supply_at())
+    for (const auto& [id, r] : std::exchange(ballot_->requests, {})) sender_.supply(id, *ballot_->whole, r, true);
+  if (now_ >= stall_deadline()) note_withheld_votes();
   if (now_ >= batch_deadline()) {
     time_out();
     pace_.failed(now_);
   }
-  if (now_ >= stream_deadline()) time_out();
+  if (now_ >= stream_deadline() || downlink_.should_hand_over()) time_out();
   if (now_ >= pace_.tell_all_at()) {
     pace_.tell_all_at(never);
     send_timeout(others());
@@ -451,7 +491,8 @@ void core::lead() {
   const block_height height = chain_.tree().height_of(high().block)->next();
   const proposal p{make_block(notary_.tools(), at, height, high(), std::move(batches)), shown().opener};
   const block_ref outline = outline_of(*p.block, [this](const batch&) { return members().names_batches; });
-  ballot_ = {p.block, {outline, p.opener}, {}, {}, {}};
+  ballot_ = {p.block, {outline, p.opener}, {}, {}, {}, now_};
+  votes_.proposed(members(), now_);
   out_.send(others(), ballot_->offered);
   hold_and_vote(p);
 }
@@ -461,6 +502,11 @@ answer core::answer_with(const fetch_request& f, std::span<const committed_block
   for (hotstuff::chain& c : a.chains)
     for (block_ref& b : c.blocks) b = outline_of(*b, [&](const batch& each) { return known_.holds(f.from, each); });
   return a;
+}
+
+bool core::is_in_certificate() const {
+  const auto own = members().seat_of(self_);
+  return own && std::ranges::contains(high().votes, *own, &seat_signature::seat);
 }
 
 bool core::lacks_high() const {
@@ -527,7 +573,7 @@ ready core::take_output() {
 
 millis core::due() const {
   return std::min({batch_deadline(), stream_deadline(), pace_.tell_all_at(), announce_at_, ask_all_at_, relay_.due(),
-                   known_.due(), sender_.due(), receipts_.due(), fetches_.due()});
+                   known_.due(), sender_.due(), receipts_.due(), fetches_.due(), supply_at(), stall_deadline()});
 }
 
 } // namespace quorumd::hotstuff

@@ -2,6 +2,7 @@
 
 #include "consensus/hotstuff/batch_pool.hpp"
 #include "consensus/hotstuff/chain_state.hpp"
+#include "consensus/hotstuff/downlink_watch.hpp"
 #include "consensus/hotstuff/fetch_plan.hpp"
 #include "consensus/hotstuff/outbox.hpp"
 #include "consensus/hotstuff/pacemaker.hpp"
@@ -55,6 +56,8 @@ class core {
   void submit(batch_ref own);
   /// The journal's writes up to this number are durable.
   void persisted(std::uint64_t number) { out_.persisted(number); }
+  /// The next output writes the journal, although nothing may have changed.
+  void save() { out_.save(); }
   /// Gives up the current view. If this member leads it, the others follow at once.
   void time_out();
   /// A snapshot has replaced the chain up to a later block. The application has that state already.
@@ -73,6 +76,7 @@ class core {
   [[nodiscard]] const notary& signatures() const { return notary_; }
   [[nodiscard]] const committee& members() const { return chain_.members(); }
   [[nodiscard]] block_height committed() const { return chain_.tree().root().height; }
+  [[nodiscard]] millis committed_at() const { return committed_at_; }
   [[nodiscard]] view_number view() const { return pace_.view(); }
   [[nodiscard]] node_id leader() const { return members().leader_of(view()); }
   [[nodiscard]] bool leads() const { return leader() == self_; }
@@ -80,6 +84,11 @@ class core {
   /// Whether this member leads, and its last block has no certificate yet.
   [[nodiscard]] bool awaits_votes() const { return ballot_.has_value(); }
   [[nodiscard]] bool has_timed_out() const { return signer_.state().timed_out >= view(); }
+  /// Whether this member lacks the highest certified block that it knows of.
+  [[nodiscard]] bool lacks_high() const;
+  /// Whether that block's certificate has this member's vote.
+  [[nodiscard]] bool is_in_certificate() const;
+  [[nodiscard]] bool is_awaited(node_id member) const { return known_.is_awaited(member); }
   [[nodiscard]] millis current_timeout() const { return pace_.timeout(now_); }
   [[nodiscard]] saved_state saved() const { return {signer_.state(), shown().opener, watch_.accusations()}; }
   [[nodiscard]] const std::vector<evidence>& accusations() const { return watch_.accusations(); }
@@ -96,6 +105,9 @@ class core {
     std::map<std::uint8_t, signature> votes;
     seat_set voters;
     seat_set supplied; ///< their batch_request is answered
+    millis offered_at{};
+    std::map<node_id, batch_request> requests{}; ///< their heavy batches are not supplied yet
+    bool has_stalled = false;
   };
   /// A proposal of this view that waits for batches.
   struct incomplete {
@@ -134,12 +146,14 @@ class core {
   void send_timeout(std::vector<node_id> to);
 
   void keep_time();
+  void note_withheld_votes();
   void lead();
   void retry_early();
   void ask_for_missing();
   [[nodiscard]] millis batch_deadline() const;
   [[nodiscard]] millis stream_deadline() const;
-  [[nodiscard]] bool lacks_high() const;
+  [[nodiscard]] millis supply_at() const;
+  [[nodiscard]] millis stall_deadline() const;
   [[nodiscard]] bool votes() const;
 
   [[nodiscard]] const certificate& high() const { return signer_.state().high; }
@@ -162,9 +176,11 @@ class core {
   outbox out_;
   const core_view lent_;
   leader_relay relay_{lent_};
-  availability known_{lent_};
+  vote_record votes_{lent_.timeout};
+  availability known_{lent_, votes_};
   batch_sender sender_{lent_, known_};
   receipt_writer receipts_{lent_, known_};
+  downlink_watch downlink_{lent_, known_};
 
   std::vector<batch_ref> own_; ///< the submitted batches that may still count
   std::optional<ballot> ballot_;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "consensus/hotstuff/types.hpp"
+#include "consensus/hotstuff/committee.hpp"
 
 #include <map>
 #include <optional>
@@ -9,12 +9,14 @@ namespace quorumd::hotstuff {
 
 /// Decides which member to ask for blocks. The members that seem to be ahead take turns. Each has one question at a
 /// time. If one is slow, the next is asked too. One that helps waits for nobody, so a liar cannot hold this member
-/// back.
+/// back. If a correct member must be among the slow ones, this member's own link is the cause, and further answers
+/// would only share it.
 class fetch_plan {
  public:
   /// `patience`: until the next member is asked too.
-  explicit fetch_plan(millis patience)
-      : patience_(patience) {}
+  fetch_plan(const committee& members, millis patience)
+      : members_(members)
+      , patience_(patience) {}
 
   void set_patience(millis patience) { patience_ = patience; }
   /// The member may have blocks that this one lacks.
@@ -23,7 +25,7 @@ class fetch_plan {
   [[nodiscard]] node_id next(millis now);
   [[nodiscard]] bool awaits(node_id id) const;
   /// A member that has helped is asked again. So is one whose answer another has overtaken.
-  void answered(node_id id, bool helped);
+  void answered(node_id id, bool helped, millis now);
   /// The member's stream has ended.
   void forget(node_id id) { sources_.erase(id); }
   /// When next() may name a member.
@@ -37,8 +39,13 @@ class fetch_plan {
     bool overtaken = false;
   };
   [[nodiscard]] millis free_at(const source& s) const;
+  /// Since when a correct member owes an answer; `never` if none need be correct.
+  [[nodiscard]] millis correct_asked_at() const;
 
+  const committee& members_;
   millis patience_;
+  millis answer_time_{}; ///< that this member's link has needed
+  millis measured_at_{};
   std::map<node_id, source> sources_;
   node_id last_;
 };

@@ -61,7 +61,7 @@ void receipt_writer::send_changes(bool at_once) {
     const told& before = told_[s.id];
     lane_receipt d = difference(before, r, choose_source(r));
     const bool retracts = d.counted + d.unchanged < before.counted + before.ids.size();
-    const bool has_heavy = !d.ids.empty() && r.light < r.batches.size() && s.id != view_.self;
+    const bool has_heavy = !d.ids.empty() && r.light < r.batches.size();
     const bool is_urgent = retracts || has_heavy || d.asks != before.asks;
     at_once = at_once || is_urgent;
     if (is_urgent || d.counted != before.counted || !d.ids.empty()) changes.lanes.push_back(std::move(d));

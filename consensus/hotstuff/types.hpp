@@ -48,14 +48,19 @@ inline constexpr std::uint64_t lane_window = 64;
 /// The light batches of all origins together. A slow network carries them in a fraction of a timeout.
 inline constexpr std::size_t usual_light_bytes = std::size_t{128} * 1024;
 
-/// Hashes and signatures. Signing is deterministic, and uses this member's key.
-class crypto {
+/// Hashes, and checks signatures. That needs no private key.
+class verifier {
  public:
-  virtual ~crypto() = default;
+  virtual ~verifier() = default;
   [[nodiscard]] virtual digest hash(std::span<const std::byte> text) const = 0;
-  [[nodiscard]] virtual signature sign(std::span<const std::byte> text) const = 0;
   [[nodiscard]] virtual bool verify(const public_key& key, std::span<const std::byte> text,
                                     const signature& s) const = 0;
+};
+
+/// Also signs, deterministically, with this member's key.
+class crypto : public verifier {
+ public:
+  [[nodiscard]] virtual signature sign(std::span<const std::byte> text) const = 0;
 };
 
 } // namespace quorumd::hotstuff

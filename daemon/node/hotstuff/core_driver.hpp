@@ -28,6 +28,7 @@ class core_driver final : private hotstuff::application {
   void set_time();
   void carry_out();
   [[nodiscard]] coro::time_point due() const;
+  [[nodiscard]] hotstuff::millis now() const;
 
   /// Null before the first snapshot of a member that has joined.
   [[nodiscard]] hotstuff::core* core() { return core_ ? &*core_ : nullptr; }
@@ -65,7 +66,6 @@ class core_driver final : private hotstuff::application {
   [[nodiscard]] std::optional<hotstuff::committee> commit(const hotstuff::block& b) override;
   [[nodiscard]] hotstuff::origin_head head_of(node_id origin) const override { return book_->head_of(origin); }
 
-  [[nodiscard]] hotstuff::millis now() const;
   void send(const hotstuff::outgoing& o);
   void answer(const hotstuff::fetch_request& f);
   [[nodiscard]] coro::task<void> answer_from_disk(hotstuff::fetch_request f);

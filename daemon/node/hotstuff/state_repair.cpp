@@ -3,7 +3,6 @@
 #include "consensus/hotstuff/codec.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -19,7 +18,7 @@ state_repair::state_repair(const hotstuff_context& c, core_driver& driver, std::
     : context_(c)
     , driver_(driver)
     , lost_(std::move(lost))
-    , fetches_(c.options.timeout) {}
+    , fetches_(sources_, c.options.timeout) {}
 
 std::string state_repair::waits() const {
   return book_ ? "this member has lost committed data, and catches up with the other members"
@@ -85,7 +84,8 @@ coro::task<void> state_repair::replay() {
 /// The members of an earlier charter may have turned faulty. A snapshot of the later charter leads past them.
 void state_repair::ask() {
   if (has_arrived() || book_->in_force()->serial < context_.options.charter.serial) return;
-  const node_id source = fetches_.next(std::chrono::duration_cast<hotstuff::millis>(context_.now().time_since_epoch()));
+  sources_ = book_->anchor().members;
+  const node_id source = fetches_.next(driver_.now());
   if (!source) return;
   const hotstuff::message question = hotstuff::fetch{book_->height(), hotstuff::beginning_of(book_->anchor().members)};
   context_.lanes.send({&source, 1}, hotstuff::encode(question), wire::traffic::control);
@@ -100,7 +100,7 @@ void state_repair::take(node_id from, std::span<const std::byte> message) {
   const hotstuff::block_height before = book_->height();
   if (!std::ranges::all_of(a->chains, [this](const hotstuff::chain& c) { return add(c); }))
     return context_.lanes.refuse(from, "fetched blocks are not certified");
-  fetches_.answered(from, book_->height() > before);
+  fetches_.answered(from, book_->height() > before, driver_.now());
   if (book_->height() > before) ask();
 }
 

@@ -51,6 +51,7 @@ class state_repair final : private hotstuff::application {
   core_driver& driver_;
   std::optional<lost_state> lost_;
   std::optional<ledger::book> book_;
+  hotstuff::committee sources_; ///< the book's, at the last question
   hotstuff::fetch_plan fetches_;
   std::map<node_id, hotstuff::news> news_; ///< for the core, because an idle member does not repeat its news
   bool reads_ = false;

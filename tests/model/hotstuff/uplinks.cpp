@@ -169,8 +169,13 @@ class uplinks_run {
 
   void write_small(bare_member& m) {
     millis& since = small_since_[m.id()];
+    // Nobody waits for a member that has lost its copy of a large batch. It must get that before its own write counts.
+    const auto is_ahead = [&](const bare_member& other) { return other.engine().committed() > m.engine().committed(); };
+    const bool falls_behind =
+        (trouble_ == trouble::resets || trouble_ == trouble::restart) && std::ranges::any_of(members_, is_ahead);
     if (m.is_waiting())
-      return require(now_ <= since + small_wait_max,
+      return require(now_ <= since + small_wait_max +
+                                 (falls_behind ? tick * static_cast<int>(written_ / bytes_a_tick) : millis()),
                      "a small write of member " + std::to_string(m.id().value()) + " stalls");
     since = now_;
     if (dice_.per_mille(50)) m.write({});
