@@ -2,6 +2,8 @@
 add_subdirectory(kv)
 add_subdirectory(kv/codec)
 add_subdirectory(protocol)
+add_subdirectory(node/hotstuff/ledger)
+add_subdirectory(receipt)
 add_subdirectory(client)
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()

@@ -55,6 +55,8 @@ inline constexpr std::uint64_t feature_charter_level_9 = 131072;
 inline constexpr std::uint64_t feature_packed_snapshots = 262144;
 /// It knows standbys (kv::standby_level).
 inline constexpr std::uint64_t feature_standby = 524288;
+/// A HotStuff member knows charters of level 10.
+inline constexpr std::uint64_t feature_charter_level_10 = 1048576;
 
 /// A member, from the configuration, which must be equal on all nodes, or from the log.
 struct member {

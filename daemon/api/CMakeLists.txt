@@ -8,13 +8,13 @@ pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt) # compares etcd's bcr
 
 # The generated code is compiled once, without this project's warnings.
 set(protos)
-foreach(proto auth kv rpc lock election health stored standby)
+foreach(proto auth kv rpc lock election health stored standby receipt)
   set(generated ${CMAKE_CURRENT_BINARY_DIR}/proto/${proto}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/proto/${proto}.pb.h)
   add_custom_command(OUTPUT ${generated}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_CURRENT_BINARY_DIR}/proto
     COMMAND protobuf::protoc -I ${CMAKE_CURRENT_SOURCE_DIR}/etcd/proto --cpp_out=${CMAKE_CURRENT_BINARY_DIR}/proto ${proto}.proto
     DEPENDS etcd/proto/auth.proto etcd/proto/kv.proto etcd/proto/rpc.proto etcd/proto/lock.proto etcd/proto/election.proto etcd/proto/health.proto
-            etcd/proto/stored.proto etcd/proto/standby.proto
+            etcd/proto/stored.proto etcd/proto/standby.proto etcd/proto/receipt.proto
     VERBATIM)
   list(APPEND protos ${generated})
 endforeach()
@@ -34,5 +34,5 @@ quorumd_library(api
   SOURCES ${sources}
   USES quorumd_health quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace quorumd_link_marks quorumd_ledger quorumd_tls quorumd_node_state
-       quorumd_node_common quorumd_protocol)
+       quorumd_node_common quorumd_protocol quorumd_receipt)
 target_link_libraries(quorumd_api PRIVATE quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)

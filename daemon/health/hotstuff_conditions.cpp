@@ -15,6 +15,9 @@ using phrases::counted;
 using phrases::escaped_text;
 using phrases::size_text;
 
+/// ledger::pledge_level.
+constexpr std::uint16_t pledge_level = 10;
+
 struct voter_words {
   const char* name; ///< in JSON
   code id;
@@ -27,7 +30,7 @@ const voter_words& words_for(client::voter_state s) {
   static constexpr std::array<voter_words, static_cast<std::size_t>(client::voter_state::not_voting) + 1> all{{
       {"sound", code::not_voting, "", "", ""},
       {"timed_out", code::not_voting, "has timed out in this view",
-       "It votes again in the next view, which begins if a quorum needs it.", "Do nothing."},
+       "It votes again within a minute, or as soon as a quorum needs it.", "Do nothing."},
       {"full_disk", code::disk_full, "has no space", "Its disk is full.", "Free disk space."},
       {"slow_disk", code::slow_disk, "has a disk that does not keep up", "Its votes wait for seconds.",
        "Repair or relieve that disk before another member stops."},
@@ -49,12 +52,37 @@ const voter_words& words_for(client::voter_state s) {
 condition voter_condition(const client::hotstuff_report& h, const client::seat_row& s, client::voter_state state) {
   const voter_words& words = words_for(state);
   const auto other = std::ranges::find(h.seats, s.cut_from, &client::seat_row::id);
+  const bool stays_mute = state == client::voter_state::timed_out && h.level < pledge_level;
   return {.code = name_of(words.id),
           .how = client::is_fault(state) ? severity::threatens : severity::note,
           .member = s.name,
           .title = escaped_text(s.name + " " + words.title + (other != h.seats.end() ? " " + other->name : "")),
-          .text = words.text,
-          .advice = words.advice};
+          .text = stays_mute ? "It does not vote until a quorum needs it." : words.text,
+          .advice = stays_mute ? "With 'level: 10' in the charter, it would return by itself." : words.advice};
+}
+
+condition awaited_seat(const client::seat_row& s) {
+  return {.code = name_of(code::member_awaited),
+          .how = severity::note,
+          .member = s.name,
+          .title = "Large writes wait for " + escaped_text(s.name),
+          .text = "It receives them later than the others. It leads, or a quorum needs it.",
+          .advice = "Ask its organisation to check its bandwidth, and repair the members that do not vote."};
+}
+
+condition missing_next_quorum(const client::hotstuff_report& h) {
+  std::vector<std::string> names;
+  for (const client::seat_row& s : h.seats)
+    if (s.next_weight != 0 && s.is_faulty()) names.push_back(escaped_text(s.name));
+  return {.code = name_of(code::next_quorum_missing),
+          .how = severity::threatens,
+          .title = "The next weights have no quorum",
+          .text = "Members that cannot vote will hold " + std::to_string(h.next_faulty()) + " of " +
+                  std::to_string(h.next_total) + (names.empty() ? "" : ": " + phrases::listed(names)) +
+                  (h.level < pledge_level ? ". All writes can stop when these weights take effect."
+                                          : ". The current weights stay until a quorum of the next ones can vote."),
+          .advice = h.level < pledge_level ? "Repair those members now, and approve a charter with 'level: 10'."
+                                           : "Repair those members, or approve a charter without them."};
 }
 
 condition absent_seat(const client::seat_row& s, status_rows rows) {
@@ -137,8 +165,13 @@ std::string usage_of(const client::seat_row& s) {
 
 std::string survival_of(const client::hotstuff_report& h) {
   if (h.stalled_ms != 0 || h.faulty() >= h.tolerated()) return "survives no further faulty weight";
-  return std::string("survives a ") + (h.faulty() == 0 ? "" : "further ") + "faulty weight of " +
-         std::to_string(h.tolerated() - h.faulty()) + " in " + std::to_string(h.total());
+  const std::uint64_t spare = h.tolerated() - h.faulty();
+  const std::string now = std::string("survives a ") + (h.faulty() == 0 ? "" : "further ") + "faulty weight of " +
+                          std::to_string(spare) + " in " + std::to_string(h.total());
+  const std::uint64_t next_spare = h.next_tolerated() - std::min(h.next_faulty(), h.next_tolerated());
+  if (h.next_total == 0 || (next_spare == spare && h.next_total == h.total())) return now;
+  return now + ", and of " + std::to_string(next_spare) + " in " + std::to_string(h.next_total) +
+         " with the next weights";
 }
 
 std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, status_rows rows) {
@@ -176,10 +209,12 @@ std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, sta
                              "why a stream is refused.",
                    .commands = {"journalctl -u quorumd -n 50"}});
   if (h.stalled_ms != 0) all.push_back(stalled_writes(h));
+  if (h.next_faulty() > h.next_tolerated() && h.faulty() <= h.tolerated()) all.push_back(missing_next_quorum(h));
   for (const client::seat_row& s : h.seats)
     if (s.accused) all.push_back(double_vote(s));
   for (const client::seat_row& s : h.seats) {
     if (!s.connected) all.push_back(absent_seat(s, rows));
+    if (s.connected && s.is_awaited) all.push_back(awaited_seat(s));
     if (s.refused != 0)
       all.push_back({.code = name_of(code::invalid_messages),
                      .how = note,

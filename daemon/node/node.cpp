@@ -100,7 +100,7 @@ storage::result<void> node::recover_hotstuff(const recovery_progress& progress) 
   options_.transport.election_timeout = c.timeout;
   options_.transport.heartbeat = c.timeout / 3; // a stream is probed after one timeout, and closed after two
   options_.transport.bounds_delay = true;
-  options_.self.features = wire::feature_pieces | wire::feature_charter_level_9;
+  options_.self.features = wire::feature_pieces | wire::feature_charter_level_9 | wire::feature_charter_level_10;
   const recovery_options from = recovery();
   auto recovered = hotstuff_recovery(from, c, {outside_.files, outside_.entropy, outside_.observer}).run(progress);
   if (!recovered) return recovered.error();

@@ -43,7 +43,9 @@ struct seat_row {
   std::uint64_t used_bytes = 0;  ///< its keys and leases, from level 9 on
   std::uint64_t quota_bytes = 0; ///< 0: it has none
   voter_state state = voter_state::sound;
-  node_id cut_from{}; ///< with `partitioned`
+  node_id cut_from{};            ///< with `partitioned`
+  std::uint32_t next_weight = 0; ///< see hotstuff_report::next_total
+  bool is_awaited = false;       ///< large writes have lately waited for it
 
   [[nodiscard]] bool is_faulty() const { return !connected || accused || is_fault(state); }
   friend bool operator==(const seat_row&, const seat_row&) = default;
@@ -61,6 +63,8 @@ void fields(auto& f, is<seat_row> auto& m) {
   f("quotaBytes", m.quota_bytes);
   f("state", m.state, any_voter_state);
   f("cutFrom", m.cut_from);
+  f("nextWeight", m.next_weight);
+  f("isAwaited", m.is_awaited);
 }
 
 /// A member's own view of its cluster. Another member's word counts only against that member.
@@ -79,6 +83,9 @@ struct hotstuff_report {
   std::uint64_t unowned_bytes = 0; ///< the keys that count for no member
   std::uint64_t stalled_ms = 0;    ///< how long its writes have not committed; 0: they do
   bool is_time_ahead = false;      ///< `waits` says that wrong clocks have left the log's time in the future
+  /// The sum of the next weights: those of the charter that a quorum approves, or else of the timetable's next row. It
+  /// includes new members, which have no seat yet. 0: no change is planned.
+  std::uint64_t next_total = 0;
 
   [[nodiscard]] std::uint64_t total() const {
     std::uint64_t sum = 0;
@@ -92,6 +99,13 @@ struct hotstuff_report {
     std::uint64_t sum = 0;
     for (const seat_row& s : seats) sum += s.is_faulty() ? s.weight : 0;
     return sum;
+  }
+  [[nodiscard]] std::uint64_t next_tolerated() const { return next_total == 0 ? 0 : (next_total - 1) / 3; }
+  /// The same in the next weights. New members count, because they cannot vote at once.
+  [[nodiscard]] std::uint64_t next_faulty() const {
+    std::uint64_t sound = 0;
+    for (const seat_row& s : seats) sound += s.is_faulty() ? 0 : s.next_weight;
+    return next_total - std::min(sound, next_total);
   }
   friend bool operator==(const hotstuff_report&, const hotstuff_report&) = default;
 };
@@ -111,6 +125,7 @@ void fields(auto& f, is<hotstuff_report> auto& m) {
   f("unownedBytes", m.unowned_bytes);
   f("stalledMs", m.stalled_ms);
   f("isTimeAhead", m.is_time_ahead);
+  f("nextTotal", m.next_total);
 }
 
 /// Asks for the charter in force. With `approves`, the member first approves that encoded charter, which only the admin
@@ -153,6 +168,38 @@ struct charter_reply {
 void fields(auto& f, is<charter_reply> auto& m) {
   f("charter", m.charter);
   f("evidence", m.evidence, at_most(member_rows_max));
+}
+
+inline constexpr std::size_t nonce_bytes_max = 64;
+
+/// Runs a put, a deletion or a transaction at every member, and asks for their signatures of the reply.
+struct receipt_request {
+  std::string command; ///< kv::encode_command()
+  std::string nonce;
+  bool only_reads = false; ///< so it may be sent again; stays inside the client
+
+  static constexpr const char* wire_name = "receipt";
+  [[nodiscard]] request_rules rules() const {
+    constexpr std::size_t signatures_bytes = 4096;
+    return {.right = kv::action::see_cluster, .changes = !only_reads, .bytes = command.size() + signatures_bytes};
+  }
+};
+
+void fields(auto& f, is<receipt_request> auto& m) {
+  f("command", m.command);
+  f("nonce", m.nonce);
+}
+
+struct receipt_reply {
+  std::string outcome; ///< kv::encode_result()
+  std::string receipt; ///< the file's content; empty if the outcome is an error
+
+  static constexpr const char* wire_name = "receipt";
+};
+
+void fields(auto& f, is<receipt_reply> auto& m) {
+  f("outcome", m.outcome);
+  f("receipt", m.receipt);
 }
 
 } // namespace quorumd::client

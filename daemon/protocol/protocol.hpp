@@ -237,7 +237,7 @@ using request_body =
     std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request,
                  profile_request, members_request, member_change, leader_transfer, join_request, snapshot_request,
                  watch_request, password_request, watchers_request, invitation_request, member_question, links_request,
-                 charter_request, keyspace_request, site_report, log_request, clients_request>;
+                 charter_request, keyspace_request, site_report, log_request, clients_request, receipt_request>;
 
 struct client_request {
   std::uint64_t id = 0;
@@ -383,7 +383,7 @@ struct client_error {
 using reply_body =
     std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
                  profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply,
-                 links_reply, charter_reply, keyspaces_reply, log_reply, clients_reply>;
+                 links_reply, charter_reply, keyspaces_reply, log_reply, clients_reply, receipt_reply>;
 
 struct client_reply {
   std::uint64_t id = 0;

@@ -1,5 +1,6 @@
 """HotStuff beside Raft and beside its goals, with four durable members: ./dev bench hotstuff [CASE ...]."""
 
+import base64
 import concurrent.futures
 import contextlib
 import functools
@@ -7,8 +8,11 @@ import json
 import math
 import pathlib
 import signal
+import statistics
 import sys
 import time
+import urllib.request
+from collections.abc import Mapping
 
 from cluster import QUORUMD, Cluster, eventually, run
 from hotstuff_rig import SMALL, Consortium, Load, Relay, new_address
@@ -113,6 +117,45 @@ def all_write() -> list[Row]:
              f"{own:,.0f}, {own / base:.2f} times", f"{base:,.0f}")]
 
 
+def slow_member() -> list[Row]:
+    def median_ms(endpoint: str, size: int) -> float:
+        return float(json.loads(run([QUORUMD, "--endpoint", endpoint, "bench", "put", "-w", "json", "--value-size", str(size),
+                                     "--clients", "1", "--total", "40", "--warmup", "0"], timeout=300).stdout)["latency_us"]["p50"] / 1000)
+
+    rows = []
+    for size in (30_000, 100_000):  # among four members, the first is light and the second heavy
+        with behind_uplinks("hotstuff", mbit=1000) as (_, origin, _, slow):
+            base = median_ms(origin.endpoint, size)
+            slow.narrow_downlink(256)
+            own = median_ms(origin.endpoint, size)
+        rows.append((f"puts of {size // 1000} KB beside a member that receives 256 kbit/s, p50", "twice the time without it",
+                     f"{own:.1f} ms, {own / base:.2f} times {base:.1f} ms", ""))
+    return rows
+
+
+def receipts() -> list[Row]:
+    put = {"key": base64.b64encode(b"bench/deed").decode(), "value": "dg=="}
+    asked = {"request_put": put, "nonce": base64.b64encode(bytes(16)).decode()}
+
+    def post(endpoint: str, path: str, request: Mapping[str, object]) -> tuple[float, bytes]:
+        began = time.monotonic()
+        with urllib.request.urlopen(f"http://{endpoint}/v3/{path}", json.dumps(request).encode(), timeout=30) as answer:
+            return 1000 * (time.monotonic() - began), answer.read()
+
+    def further_ms(endpoint: str) -> float:
+        plain = statistics.median(post(endpoint, "kv/put", put)[0] for _ in range(11))
+        return statistics.median(post(endpoint, "receipt", asked)[0] for _ in range(11)) - plain
+
+    with hotstuff(delay_s=ONE_WAY_S) as c:
+        leader = c.leader()
+        near, far = (further_ms(m.endpoint) for m in (leader, c.others(leader)[0]))
+        receipt = json.loads(post(leader.endpoint, "receipt", asked)[1])["receipt"]
+    statement = json.loads(receipt)["statement"]
+    own = sum(len(json.dumps(statement[part], separators=(",", ":"))) for part in ("request", "reply"))
+    return [("a receipt, further latency with members 100 ms apart", "50 ms", f"{near:.0f} ms ({far:.0f} ms)", ""),
+            ("… size beyond the request and the reply", "1 KB", f"{len(receipt) - own:,} bytes", "")]
+
+
 def longest_pause_ms(load: Load) -> float:
     load.close()
     return float(1000 * max(after - before for before, after in zip(load.times, load.times[1:])))
@@ -179,8 +222,10 @@ def idle() -> list[Row]:
 
 
 def main() -> None:
-    shaped = {**{f"large-{where}": functools.partial(large, where) for where in ORIGINS}, "all-write": all_write}
-    cases = {"rate": rate, "latency": latency, "apart": apart, "silent": silent_leader, "epoch": epoch, "idle": idle, **shaped}
+    shaped = {**{f"large-{where}": functools.partial(large, where) for where in ORIGINS}, "all-write": all_write,
+              "slow-member": slow_member}
+    cases = {"rate": rate, "latency": latency, "apart": apart, "silent": silent_leader, "epoch": epoch, "idle": idle,
+             "receipts": receipts, **shaped}
     if unknown := set(sys.argv[1:]) - set(cases):
         sys.exit(f"hotstuff: no case {', '.join(unknown)}; the cases are {', '.join(cases)}")
     names = sys.argv[1:] or list(cases)

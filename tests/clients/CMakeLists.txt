@@ -2,7 +2,7 @@
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advice advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                conditions health host
-               hotstuff_ledger
+               hotstuff_ledger hotstuff_receipts
                archive archive_rollback archive_s3 archive_s3_mocks auto_join backups busy_clients helm helm_template undo
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
                large_answers lock long_life memory_limit
@@ -23,7 +23,7 @@ set_tests_properties(clients/as_etcd clients/backups clients/console clients/hot
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
   clients/archive clients/archive_rollback clients/runbooks clients/standby clients/starts
   PROPERTIES TIMEOUT 900)
-set_tests_properties(clients/archive_s3_mocks clients/leadership PROPERTIES TIMEOUT 900)
+set_tests_properties(clients/archive_s3_mocks clients/hotstuff_uplinks clients/leadership PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/helm PROPERTIES TIMEOUT 2400)
 if(NOT QUORUMD_SANITIZE)
   set_property(TEST clients/advice clients/archive clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")

@@ -98,7 +98,7 @@ class Charters(unittest.TestCase):
 class Clocks(unittest.TestCase):
     def check_cure(self, c: Consortium) -> None:
         self.addCleanup(c.close)
-        c.charter.write_text(c.charter.read_text().replace("level: 9", "level: 8"))
+        c.charter.write_text(c.charter.read_text().replace("level: 10", "level: 8"))
         for m in c.members:
             file = m.data.with_suffix(".clock")
             file.write_bytes(bytes(24))

@@ -1,12 +1,14 @@
 """Makes a fixture of tests/cluster/fixtures with the program in QUORUMD_BIN: hotstuff_fixture.py COMMIT-hotstuff.tgz
 
-It has the first charter and the data directory of m1, after a kill: a snapshot, later blocks, a lease and an approval.
+It has the first charter and the data directory of m1, after a kill: a snapshot, later blocks, a lease, a former
+charter and an approval.
 """
 
 import contextlib
 import sys
 import tarfile
 
+from cluster import eventually
 from hotstuff_rig import Consortium
 
 KEYS = {f"m{n % 4 + 1}/{n:02}": str(n % 10) * 2000 for n in range(40)}
@@ -17,9 +19,13 @@ def make(path):
         m = c.members[0]
         lease = m.etcdctl("lease", "grant", 1_000_000_000).stdout.split()[1]
         m.etcdctl("put", "locks/held", "1", "--lease", lease)
-        second = c.folder / "second.yaml"
-        second.write_text(m.cli("charter", "next").stdout)
-        m.cli("charter", "approve", second)
+        draft = c.folder / "next.yaml"
+        draft.write_text(m.cli("charter", "next").stdout)
+        for each in c.members[:3]:
+            each.cli("charter", "approve", draft)
+        eventually(lambda: m.report()["serial"] == 2)
+        draft.write_text(m.cli("charter", "next").stdout)
+        m.cli("charter", "approve", draft)
         for n, (key, value) in enumerate(KEYS.items()):
             c.members[n % 4].cli("put", key, value)
         m.put("m1/last", "1")

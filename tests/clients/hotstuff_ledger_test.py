@@ -51,13 +51,13 @@ class Quotas(unittest.TestCase):
         m2.cli("health")
 
     def test_a_raised_level_counts_the_earlier_keys(self) -> None:
-        self.charter.write_text(self.charter.read_text().replace("level: 9\n", ""))
+        self.charter.write_text(self.charter.read_text().replace("level: 10\n", ""))
         m1, *others = self.cluster.start().members
         for key in ("m1/a", "locks/a"):
             put_large(m1, key).check_returncode()
         draft = m1.cli("charter", "next")
         self.assertIn("level: 8", draft.stdout)
-        self.assertIn("level: 9", draft.stderr)
+        self.assertIn("level: 10", draft.stderr)
         file = self.cluster.folder / "next.yaml"
         file.write_text(with_quota(draft.stdout).replace("level: 8", "level: 9"))
         for m in others:
@@ -100,7 +100,7 @@ class Clocks(unittest.TestCase):
     def started(self, level: int) -> list[Member]:
         c = Consortium(period="2s", rows=[{f"m{n}": weight for n in range(1, 5)} for weight in (1, 2)])
         self.addCleanup(c.close)
-        c.charter.write_text(c.charter.read_text().replace("level: 9", f"level: {level}"))
+        c.charter.write_text(c.charter.read_text().replace("level: 10", f"level: {level}"))
         for m in c.members:
             file = m.data.with_suffix(".clock")
             file.write_bytes(bytes(24))
@@ -118,7 +118,7 @@ class Clocks(unittest.TestCase):
         eventually(lambda: abs(m.report()["next_row_ms"] / 1000 - time.time()) < 3)
 
     def test_wrong_clocks_at_different_times_while_the_first_member_stays_down(self) -> None:
-        for level in (8, 9):
+        for level in (8, 10):
             with self.subTest(level=level):
                 _, _, m3, m4 = self.started(level)
                 set_clock(m3, DAY_S)
@@ -129,7 +129,7 @@ class Clocks(unittest.TestCase):
                     self.keeps_time(m4)
 
     def test_the_time_comes_back_after_all_clocks_were_wrong(self) -> None:
-        members = self.started(9)
+        members = self.started(10)
         for m in members:
             set_clock(m, DAY_S)
         eventually(lambda: members[0].report()["next_row_ms"] / 1000 > time.time() + DAY_S / 2)

@@ -194,6 +194,7 @@ class Consortium:
         self.charter = self.folder / "charter.yaml"
         self.settings = {"cluster.charter": self.charter, **settings}
         self.daemons, self.relays = [], []
+        self.cuts = set()  # pairs of members between which the relays pass nothing
         self.members = [self.new_member(f"m{n + 1}") for n in range(size)]
         files = [word for m in self.members for word in ("--member", str(m.lines))] + (["--backup", str(backup)] if backup else [])
         self.charter.write_text(edited(run([program, "charter", "new", "registry", *files]).stdout, **terms))
@@ -226,7 +227,7 @@ class Consortium:
     def route(self, peer, port):
         dialer = self.dialer_at(port)
         target = min((d for d in self.daemons if d.peer == peer), key=lambda d: d.side != dialer.side)
-        return target.settings["listen.peer"], lambda: dialer.side == target.side
+        return target.settings["listen.peer"], lambda: dialer.side == target.side and {dialer, target} not in self.cuts
 
     def start(self, members=None):
         for m in members or self.members:

@@ -301,6 +301,20 @@ class Faults(Case):
             load.await_more(m.name)
         self.agree(c.members, load)
 
+    def test_a_member_that_timed_out_alone_votes_again(self):
+        c = self.started(delay_s=0)
+        leader = c.leader()
+        lonely = c.others(leader)[0]
+        c.cuts.add(frozenset((leader, lonely)))
+        eventually(lambda: lonely.seats("state")[lonely.name] == "timed_out")
+        epoch = leader.report()["epoch"]
+        c.cuts.clear()
+        eventually(lambda: lonely.report()["epoch"] > epoch and lonely.seats("state")[lonely.name] == "sound")
+        signed = lonely.metrics()["sign_seconds_count"]
+        leader.put(f"{leader.name}/a", "1")
+        eventually(lambda: lonely.metrics()["sign_seconds_count"] > signed)
+        self.assertIs(c.leader(), leader)
+
     def test_two_daemons_with_one_key_do_not_fork_the_others(self):
         c = self.started(delay_s=0)
         faulty = c.leader()
@@ -364,6 +378,61 @@ class Charters(Case):
         eventually(lambda: m.report()["epoch"] >= first + 5)
         load.await_more()
         self.agree(c.members, load)
+
+    def test_a_row_waits_for_members_that_cannot_vote(self):
+        rows = [{f"m{n}": int(n in voters) for n in range(1, 8)} for voters in ((1, 2, 3, 4), (1, 2, 3, 5, 6, 7))]
+        c = self.prepared(size=7, period="1s", rows=rows)
+        m1, *_, m5, m6, _ = c.members
+        c.start(c.members[:5])
+        tracer = self.hang_disk(m5.process)  # its clock still reaches the log
+        eventually(lambda: "cannot vote, or their clocks are behind: m5, m6 and m7" in m1.report()["waits"])
+        c.start([m6])
+        first = m1.report()["epoch"]
+        while m1.report()["epoch"] < first + 3:
+            m1.cli("put", "m1/a", "1", "--timeout", "30s")
+            self.assertEqual(m1.seats("weight"), rows[0])
+        eventually(lambda: "The next weights have no quorum" in m1.cli("status", check=False).stderr)
+        tracer.kill()
+        eventually(lambda: m1.seats("weight") == rows[1])
+        m1.put("m1/a", "2")
+
+    def test_a_charter_waits_for_members_that_do_not_reach_each_other(self):
+        c = self.prepared(size=6, delay_s=0, rows=[{f"m{n}": int(n < 5) for n in range(1, 7)}])
+        m1, m2, m3, _, m5, m6 = c.members
+        c.cuts.update({frozenset((m1, m5)), frozenset((m1, m6)), frozenset((m5, m6))})
+        c.start()
+        file = c.folder / "next.yaml"
+        file.write_text(edited(m1.cli("charter", "next").stdout, rows=[{f"m{n}": int(n not in (3, 4)) for n in range(1, 7)}]))
+        for m in (m1, m2, m3):
+            m.cli("charter", "approve", file, "--timeout", "30s")
+        eventually(lambda: "whose members reach each other" in m2.report()["waits"])
+        m1.put("m1/a", "1")
+        self.assertEqual(m2.report()["serial"], 1)
+        c.cuts.clear()
+        eventually(lambda: m2.report()["serial"] == 2, 60)
+
+    def test_a_charter_waits_for_members_that_failed_after_their_approval(self):
+        c = self.started(size=7)
+        m1, m2, m3, m4, _, m6, m7 = c.members
+        file = c.folder / "next.yaml"
+        file.write_text(edited(m1.cli("charter", "next").stdout, rows=[{f"m{n}": int(n > 3) for n in range(1, 8)}]))
+        for m in (m2, m3, m6, m7):
+            m.cli("charter", "approve", file)
+        m6.kill()
+        m7.kill()
+        eventually(lambda: m4.report()["faulty_weight"] == 2)
+        self.assertIn("warning: m6 and m7 cannot vote now", m4.cli("charter", "approve", file, "--timeout", "30s").stderr)
+        eventually(lambda: "behind: m6 and m7" in m1.report()["waits"])
+        freeze(m2.process)  # the quorum is lost, and all pledges grow stale
+        time.sleep(4)
+        m2.process.send_signal(signal.SIGCONT)
+        for m in (m1, m2):
+            m.await_health()
+            m.cli("put", f"{m.name}/a", "1", "--timeout", "10s")
+        self.assertEqual(m1.report()["serial"], 1)
+        c.start([m7])
+        eventually(lambda: m1.report()["serial"] == 2)
+        m1.put("m1/a", "2")
 
     def test_a_new_charter_adds_a_member_and_removes_one(self):
         c = self.started(snapshot_every_bytes="16KiB")

@@ -23,6 +23,12 @@ std::string answer(quorumd::client& db, quorumd::lock& held, std::istringstream 
     held = db.acquire(first, std::chrono::seconds(std::stol(second)));
     return held.key;
   }
+  if (verb == "receipt") {
+    const quorumd::signed_outcome done =
+        db.commit_with_receipt({.then = {quorumd::operation::put(first, "v"), quorumd::operation::get(first)}}, "n");
+    const quorumd::proof proved = quorumd::verify_receipt(done.receipt, second);
+    return done.outcome.reads.at(1).at(0).value + " " + proved.origin + " " + proved.nonce + " " + done.receipt;
+  }
   if (verb == "alive") return held.lease.is_alive() ? "yes" : "no";
   if (verb != "jwt") return "unknown verb";
   db.set_jwt(first);

@@ -161,19 +161,20 @@ class Upgrades(unittest.TestCase):
         for m in c.members[:3]:
             load.await_more(m.name, 40)
         c.start(c.members[3:])
-        eventually(lambda: all(re.search(r"(?m)^level: 9", m.cli("charter", "show").stdout) for m in c.members))
+        eventually(lambda: all(re.search(r"(?m)^level: 10", m.cli("charter", "show").stdout) for m in c.members))
         self.return_by_snapshot(c, load, c.members[0], QUORUMD)
+        c.members[3].cli("get", "m1/leased", "--receipt", c.folder / "receipt.json", "--timeout", "30s")
 
     def test_a_level_that_one_member_lacks(self) -> None:
         c = self.use(Consortium(program=OLD))
-        if "level: 9" in c.charter.read_text():
+        if "level: 10" in c.charter.read_text():
             self.skipTest("the earlier build knows every level")
         old, *new = c.members
         for m in new:
             m.program = QUORUMD
         c.start()
         file = c.folder / "next.yaml"
-        file.write_text(new[0].cli("charter", "next").stdout.replace("level: 8", "level: 9"))
+        file.write_text(re.sub(r"(?m)^level: .*", "level: 10", new[0].cli("charter", "next").stdout))
         eventually(lambda: new[0].seats("connected")[old.name])
         for flag in ("--dry-run", "--force"):
             self.assertIn("would stop: m1", new[0].cli("charter", "approve", file, flag, check=False).stderr)
@@ -186,9 +187,9 @@ class Upgrades(unittest.TestCase):
             m.cli("charter", "approve", file, "--timeout", "30s")
         eventually(lambda: all(m.report()["serial"] == 2 for m in new))
         old.start()
-        eventually(lambda: all("upgrade m1 to 0.7.0" in m.log() for m in c.members))
+        eventually(lambda: all("upgrade m1 to 0.8.0" in m.log() for m in c.members))
         new[0].put("m2/after", "v")
-        eventually(lambda: "upgrade m1 to 0.7.0" in new[0].cli("status").stderr)
+        eventually(lambda: "upgrade m1 to 0.8.0" in new[0].cli("status").stderr)
         old.stop()
         self.assertNotIn("no correct member sends", old.log())
         old.program = QUORUMD

@@ -33,6 +33,7 @@ class Host:
     def __init__(self, number: int, mbit: int, cleanup: contextlib.ExitStack):
         self.name, self.folder, self.cleanup = f"m{number}", folder(), cleanup
         self.peer, self.endpoint = f"{NETWORKS['wan']}.{number}:2380", f"{NETWORKS['lan']}.{number}:2379"
+        self.process: subprocess.Popen[bytes]
         cleanup.callback(shutil.rmtree, self.folder)
         holder, self.at = new_namespace()
         cleanup.enter_context(holder)
@@ -43,6 +44,9 @@ class Host:
             ip(f"address add {prefix}.{number}/24 dev {network}", self.at)
             ip(f"link set {network} up", self.at)
         run([*self.at, *f"tc qdisc add dev wan root tbf rate {mbit}mbit burst 6000 latency 400ms".split()])
+
+    def narrow_downlink(self, kbit: int) -> None:
+        run(f"tc qdisc add dev wan-{self.name} root tbf rate {kbit}kbit burst 6000 latency 400ms".split())
 
     def draw_key(self) -> str:
         """Returns the file with this member's part of the charter."""
@@ -56,8 +60,8 @@ class Host:
         file.write_text(json.dumps({"node": {"name": self.name, "data_dir": str(self.folder / "data")}, **sections,
                                     "listen": {"peer": self.peer, "client": self.endpoint, "admin": str(self.folder / "sock")}}))
         with open(self.folder / "log", "ab") as log:
-            process = spawn([*self.at, QUORUMD, "serve", "--config", file], stderr=log)
-        self.cleanup.callback(self.cleanup.enter_context(process).kill)
+            self.process = spawn([*self.at, QUORUMD, "serve", "--config", file], stderr=log)
+        self.cleanup.callback(self.cleanup.enter_context(self.process).kill)
 
     def cli(self, *words: str, **how: Any) -> subprocess.CompletedProcess[str]:
         return run([QUORUMD, "--endpoint", self.endpoint, *words], **how)

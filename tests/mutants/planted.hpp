@@ -68,6 +68,8 @@ enum class bug : std::uint8_t {
                          // daemon/node/ledger and daemon/node/hotstuff
   count_batch_twice,     ///< a batch counts again if a leader repeats it
   time_on_one_word,      ///< the log's time follows the latest clock of any member
+  end_by_clocks,         ///< an epoch ends by the clocks of members that cannot vote
+  stay_mute,             ///< a member that has timed out alone gets no new epoch
   snapshot_on_one_word,  ///< one member's report vouches for a snapshot
   digest_without_ledger, ///< a snapshot's digest omits the state that chooses leaders
   // consensus/storage

@@ -47,8 +47,9 @@ quorumd_library(sim_standby
 quorumd_library(sim_cluster
   SOURCES mutants.cpp overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
           features.cpp archives.cpp backups.cpp operator_acts.cpp quota_filler.cpp lasting/degradation.cpp lasting/probes.cpp lasting/work_meter.cpp
-          hotstuff/charter_change.cpp sites/copy_checker.cpp sites/location.cpp sites/lost_history.cpp sites/site_clients.cpp sites/sites.cpp
-  USES quorumd_sim_clients quorumd_sim_usage quorumd_sim_standby quorumd_bug_names quorumd_cli)
+          hotstuff/attrition.cpp hotstuff/auditor.cpp hotstuff/charter_change.cpp
+          sites/copy_checker.cpp sites/location.cpp sites/lost_history.cpp sites/site_clients.cpp sites/sites.cpp
+  USES quorumd_sim_clients quorumd_sim_usage quorumd_sim_standby quorumd_bug_names quorumd_cli quorumd_receipt)
 if(NOT QUORUMD_SANITIZE) # sanitizers must keep their own allocator
   find_library(TCMALLOC_DEBUG tcmalloc_minimal_debug REQUIRED)
   target_compile_definitions(quorumd_sim_cluster PRIVATE QUORUMD_OTHER_ALLOCATOR="${TCMALLOC_DEBUG}")

@@ -93,8 +93,8 @@ void have_links(plan& o) {
   o.network.buffer_bytes = std::max<std::size_t>(o.network.buffer_bytes, o.network.bytes_a_second == 0 ? 16384 : 0);
 }
 
-/// The product refuses the features that this takes away. A lasting fault takes the liar's place as the one faulty
-/// member.
+/// The product refuses the features that this takes away. A lasting fault or the loss of members takes the liar's
+/// place.
 void have_charter(plan& o, prng p) {
   allow_many_keys(o);
   stretch(o, 20s);
@@ -102,8 +102,12 @@ void have_charter(plan& o, prng p) {
   if (o.lasting == lasting_fault::moving_leader) o.lasting = lasting_fault::none; // its leader always moves
   if (o.lasting == lasting_fault::none && p.fork(77).below(6) == 0) o.act = operator_act::damage_snapshots;
   const bool needs_level_9 = o.lasting == lasting_fault::narrow_uplinks; // before it, each view sends all batches again
-  auto charter = std::make_shared<hotstuff_plan>(p, o.group.initial, o.lasting == lasting_fault::none, o.spares != 0,
-                                                 needs_level_9);
+  const bool is_free = o.lasting == lasting_fault::none;
+  const bool loses_members = is_free && o.act == operator_act::none && p.fork(78).below(4) == 0;
+  auto charter =
+      std::make_shared<hotstuff_plan>(p, o.group.initial, is_free && !loses_members, o.spares != 0, needs_level_9);
+  charter->loses_members = loses_members && charter->has_pledges();
+  charter->asks_receipts = charter->has_pledges() && p.fork(79).coin();
   if (o.links) charter->skew = 0ms; // the age of a copy needs a majority of right clocks
   // Execution waits for snapshots. With dozens of disk jobs for each, a link would be right to stay strained.
   if (o.links) o.group.snapshots.slice_bytes = std::max<std::size_t>(o.group.snapshots.slice_bytes, 65536);

@@ -122,7 +122,7 @@ void cluster::boot(machine& m) {
   if (m.starts <= plan_.earlier_starts) ++counters_[counter::earlier_versions];
   m.crashed = false;
   m.ends(told::topic::down);
-  if (m.starts > 1 && !m.has_damaged_end) {
+  if (m.starts > 1 && !m.has_damaged_end && !m.is_damaged) { // a start may refuse a second damage
     try_damage(m);
     maybe_damage_end(m);
   }

@@ -118,6 +118,8 @@ constexpr std::array mutants{
     mutant{bug::abort_keeps_fence, "standby"},
     mutant{bug::count_batch_twice, "hotstuff,liar"},
     mutant{bug::time_on_one_word, "hotstuff,liar"},
+    mutant{bug::end_by_clocks, "attrition"},
+    mutant{bug::stay_mute, "level-10"},
     mutant{bug::snapshot_on_one_word, "hotstuff,liar"},
     mutant{bug::digest_without_ledger, "hotstuff,liar"},
     mutant{bug::foreign_caller, "hotstuff,liar"},

@@ -12,6 +12,8 @@
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/drills.hpp"
 #include "tests/sim/etcd/informers.hpp"
+#include "tests/sim/hotstuff/attrition.hpp"
+#include "tests/sim/hotstuff/auditor.hpp"
 #include "tests/sim/hotstuff/charter_change.hpp"
 #include "tests/sim/keyspaces/keyspace_load.hpp"
 #include "tests/sim/lasting/degradation.hpp"
@@ -64,6 +66,7 @@ class run final : private cluster::listener {
     host_.emplace(clock_, cluster_, std::bind_front(&run::poll, this));
     if (plan_.load.keyspaces != 0) keyspaces_.emplace(*host_, records_);
     if (plan_.charter && plan_.charter->next) add<charter_change>(*plan_.charter->next);
+    if (plan_.charter && plan_.charter->asks_receipts) add<auditor>();
     if (plan_.small_quota) add<quota_filler>();
     if (plan_.locks) add<lock_contenders>();
     if (plan_.routes) add<routed_tenants>(records_);
@@ -95,6 +98,8 @@ class run final : private cluster::listener {
       if (good() && plan_.lasting != lasting_fault::none) degrade();
       if (good() && plan_.act != operator_act::none && begin_last_phase("the operator acts"))
         acts_.emplace(*host_, records_).run();
+      if (good() && plan_.charter && plan_.charter->loses_members && begin_last_phase("members fail for good"))
+        attrition_.emplace(*host_).run();
     }
     host_.reset();
     run_result r;
@@ -443,6 +448,7 @@ class run final : private cluster::listener {
   std::optional<backups> backups_;
   std::optional<operator_acts> acts_;
   std::optional<degradation> degradation_;
+  std::optional<attrition> attrition_;
   std::optional<client_host> host_; ///< ends first, because its tasks use the members above
 };
 

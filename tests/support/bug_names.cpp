@@ -68,6 +68,8 @@ constexpr std::array names{
     named_bug{bug::foreign_caller, "foreign-caller"},
     named_bug{bug::count_batch_twice, "count-batch-twice"},
     named_bug{bug::time_on_one_word, "time-on-one-word"},
+    named_bug{bug::end_by_clocks, "end-by-clocks"},
+    named_bug{bug::stay_mute, "stay-mute"},
     named_bug{bug::snapshot_on_one_word, "snapshot-on-one-word"},
     named_bug{bug::digest_without_ledger, "digest-without-ledger"},
     named_bug{bug::accept_stale_batch, "accept-stale-batch"},

@@ -19,7 +19,7 @@ storage::result<node::loaded_snapshot> load_newest(const node::snapshot_place& p
 
 chartered_store::chartered_store(const ledger::charter& first)
     : state_({std::make_unique<kv::store>(kv::options()), {}}, false, pending_, sinks_, *this)
-    , runner_(state_, node::ledger_state{ledger::book(toy_hashes, first), {}}, this) {
+    , runner_(state_, node::ledger_state{ledger::book(toy_hashes, first), {}}, {this}) {
   runner_.begin_cluster();
   run(1000);
 }

@@ -39,8 +39,9 @@ hotstuff_report sampler::own_view() {
     r.seats.push_back({node_id(random_()), text(20), static_cast<std::uint32_t>(random_()), coin(), coin(), random_(),
                        text(64), n, n * 2,
                        std::min(client::voter_state{static_cast<std::uint8_t>(n)}, client::voter_state::not_voting),
-                       node_id(n)});
+                       node_id(n), static_cast<std::uint32_t>(3 * n), n % 2 == 0});
   r.stalled_ms = r.height / 2;
+  r.next_total = r.height / 3;
   return r;
 }
 
@@ -136,7 +137,7 @@ client_request sampler::request() {
     r.body = member_question{node_id(random_()), links_request{}};
     break;
   case 18:
-    r.body = charter_request{text(300)};
+    r.body = coin() ? request_body(charter_request{text(300)}) : receipt_request{text(300), text(20)};
     break;
   case 19:
     r.body = client::keyspace_request{static_cast<client::keyspace_action>(below(10)),
@@ -268,7 +269,7 @@ client_reply sampler::reply() {
   case 13: {
     charter_reply c{.charter = text(300), .evidence = {}};
     for (std::size_t n = below(33); n > 0; --n) c.evidence.push_back({node_id(random_()), text(100), text(64)});
-    r.body = std::move(c);
+    r.body = coin() ? reply_body(std::move(c)) : receipt_reply{text(100), text(300)};
     break;
   }
   case 14: {

@@ -64,11 +64,11 @@ class out {
   }
   out& operator<<(const seat_row& s) {
     return *this << s.id << s.name << s.weight << s.connected << s.accused << s.refused << s.approves << s.used_bytes
-                 << s.quota_bytes << s.state << s.cut_from;
+                 << s.quota_bytes << s.state << s.cut_from << s.next_weight << s.is_awaited;
   }
   out& operator<<(const hotstuff_report& r) {
     return *this << r.epoch << r.view << r.height << r.serial << r.charter << r.timeout_ms << r.next_row_ms << r.seats
-                 << r.waits << r.level << r.counts_usage << r.unowned_bytes << r.stalled_ms;
+                 << r.waits << r.level << r.counts_usage << r.unowned_bytes << r.stalled_ms << r.next_total;
   }
   out& operator<<(const member& m) { return *this << m.id << m.name << m.address; }
 
@@ -335,6 +335,8 @@ class out {
   out& operator<<(const kv::watched_range& r) { return *this << r.key << r.range_end << r.watches << r.clients; }
   out& operator<<(const watchers_reply& w) { return *this << "watchers_reply" << w.ranges << w.more; }
   out& operator<<(const charter_request& c) { return *this << "charter" << c.approves; }
+  out& operator<<(const receipt_request& r) { return *this << "receipt" << r.command << r.nonce; }
+  out& operator<<(const receipt_reply& r) { return *this << "receipt_reply" << r.outcome << r.receipt; }
   out& operator<<(const signed_text& s) { return *this << s.member << s.text << s.signature; }
   out& operator<<(const charter_reply& c) { return *this << "charter_reply" << c.charter << c.evidence; }
   out& operator<<(const client::keyspace_settings& s) {

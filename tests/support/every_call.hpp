@@ -38,6 +38,7 @@ constexpr needs needs_of(api::etcd::method m) {
   case method::member_list:
   case method::status:
   case method::alarm:
+  case method::receipt:
     return needs::a_user;
   case method::range:
   case method::range_stream:

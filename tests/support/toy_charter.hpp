@@ -3,7 +3,7 @@
 #include "consensus/hotstuff/codec.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/node/hotstuff/ledger/batch_body.hpp"
-#include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/node/hotstuff/ledger/book.hpp"
 #include "tests/support/toy_crypto.hpp"
 
 #include <cstddef>
@@ -49,6 +49,26 @@ inline const toy_crypto toy_hashes({});
 [[nodiscard]] inline hotstuff::bytes body_of(const std::vector<hotstuff::bytes>& commands,
                                              const hotstuff::bytes& approval = {}) {
   return ledger::encode(ledger::batch_body{approval, {commands.begin(), commands.end()}});
+}
+
+/// The pledges of these members for the change that is due.
+[[nodiscard]] inline ledger::annex pledges_of(const std::vector<std::size_t>& seats, const ledger::book& book,
+                                              std::uint64_t clock_ms, std::uint16_t reached = UINT16_MAX) {
+  ledger::annex a{.pledged_for = book.epoch_end().due_since()};
+  for (const std::size_t seat : a.pledged_for ? seats : std::vector<std::size_t>()) {
+    ledger::pledge& p = a.pledges.emplace_back(toy_member(seat).id(), clock_ms, reached);
+    p.value = toy_crypto(toy_member(seat).key).sign(ledger::pledge_text(book.chain(), a.pledged_for, p));
+  }
+  return a;
+}
+
+/// Adds the member's endorsement, if the book waits for one.
+[[nodiscard]] inline ledger::annex endorsed_by(std::size_t seat, const ledger::book& book, ledger::annex a = {}) {
+  if (const auto next = book.needs_endorsement_of(toy_member(seat).id())) {
+    const std::string text = ledger::endorsement_text(toy_hashes.hash(ledger::encode(*book.in_force())), *next);
+    a.endorsement = toy_crypto(toy_member(seat).key).sign(std::as_bytes(std::span(text)));
+  }
+  return a;
 }
 
 /// Makes batches that count, and committed blocks. They have no signatures, because only voters check those.

@@ -2,6 +2,7 @@
 
 #include "daemon/api/native/site_reports.hpp"
 #include "daemon/api/session/cluster_admin.hpp"
+#include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/replication/link/marks/copy_report.hpp"
 #include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
@@ -63,6 +64,17 @@ objection objection_to(const client::keyspace_request& r, service& s) {
                   .from = o.own->from,
                   .missing = "the level all"});
   return {request_errc::refused, o.own->name + " needs the level all in admin.users or admin.groups for this"};
+}
+
+/// False: the request was refused.
+bool has_good_command(const auto&, std::uint64_t, service&, direct_replies&) {
+  return true;
+}
+
+bool has_good_command(const client::receipt_request& r, std::uint64_t id, service& s, direct_replies& replies) {
+  const auto c = kv::decode_command(std::as_bytes(std::span(r.command)));
+  if (!c) replies.send_error(id, request_errc::invalid, c.error().what());
+  return c && s.is_good(id, c->what);
 }
 
 // --- on the group's loop ---
@@ -192,6 +204,10 @@ void serve(const client::charter_request& r, const admin_call& c) {
   c.admin.ask_charter(r, c.head.deadline, c.sender());
 }
 
+void serve(const client::receipt_request& r, const admin_call& c) {
+  c.admin.ask_receipt(r, c.head.deadline, c.reply, c.sender());
+}
+
 void serve(const client::member_question& r, const admin_call& c) {
   c.admin.ask_member(r, c.head.deadline, [c, what = r.what](const node::relayed_reply& answer) {
     const auto* const asked = std::get_if<client::clients_request>(&what);
@@ -211,6 +227,7 @@ template <client::admin_request Request>
 void admin_requests::pass_on(const request_head& h, Request r) {
   if (const objection no = objection_to(r, service_); no.code != request_errc::none)
     return replies_.send_error(h.id, no.code, no.text);
+  if (!has_good_command(r, h.id, service_, replies_)) return;
   const client::request_rules rules = r.rules();
   const bool lists_members = rules.bytes_per_member != 0;
   const std::size_t bytes =

@@ -237,6 +237,7 @@ bool native_session::admits(const client::client_request& r) {
   const bool needs_slot =
       std::holds_alternative<kv::command>(r.body) || std::holds_alternative<client::range_read>(r.body) ||
       std::holds_alternative<client::watch_request>(r.body) ||
+      std::holds_alternative<client::receipt_request>(r.body) ||
       std::holds_alternative<client::snapshot_request>(r.body) || std::holds_alternative<client::log_request>(r.body);
   if (!the_service().options().only_health || !needs_slot) return true;
   watcher().too_many(remote());

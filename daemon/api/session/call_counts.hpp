@@ -17,7 +17,7 @@ enum class method : std::uint8_t;
 /// limits.clients_max.
 struct call_counts {
   static constexpr std::size_t codes = 17;        ///< gRPC's status codes
-  static constexpr std::size_t method_count = 55; ///< the values of etcd::method
+  static constexpr std::size_t method_count = 56; ///< the values of etcd::method
 
   struct of_method {
     std::uint64_t started = 0;

@@ -80,6 +80,19 @@ void cluster_admin::ask_charter(const client::charter_request& r, coro::time_poi
         .text = "this cluster uses Raft, and has no charter. See 'quorumd member'"});
 }
 
+void cluster_admin::ask_receipt(const client::receipt_request& r, coro::time_point deadline, const group_reply& reply,
+                                node::receipt_receiver done) const {
+  if (services_.charter == nullptr)
+    return done(
+        {.error = wire::request_errc::refused, .text = "this cluster uses Raft. Only HotStuff members sign receipts"});
+  services_.charter->ask_receipt(r, reply.to(), deadline,
+                                 [reply, done = std::move(done)](const node::receipt_answer& a) {
+                                   if (a.reply.receipt.size() <= node::small_reply_bytes || reply.has_room())
+                                     return done(a);
+                                   done({.error = wire::request_errc::unknown, .text = wire::reply_dropped});
+                                 });
+}
+
 void cluster_admin::ask_keyspaces(const client::keyspace_request& r, coro::time_point deadline,
                                   node::keyspaces_receiver done) const {
   if (services_.keyspaces != nullptr) return services_.keyspaces->ask(r, by_, deadline, std::move(done));

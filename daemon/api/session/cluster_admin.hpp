@@ -54,6 +54,9 @@ class cluster_admin {
   void transfer_leadership(const client::leader_transfer& t, at_follower how, coro::time_point deadline,
                            node::member_receiver done) const;
   void ask_charter(const client::charter_request& r, coro::time_point deadline, node::charter_receiver done) const;
+  /// service::is_good() has passed the command. A large answer is dropped if `reply` has no room for it.
+  void ask_receipt(const client::receipt_request& r, coro::time_point deadline, const group_reply& reply,
+                   node::receipt_receiver done) const;
   void ask_keyspaces(const client::keyspace_request& r, coro::time_point deadline, node::keyspaces_receiver done) const;
   void ask_member(const client::member_question& q, coro::time_point deadline, node::relayed_receiver done) const;
 

@@ -64,7 +64,6 @@ service::time_limits service::limits(std::chrono::milliseconds remaining, std::c
   return {.deadline = session_.read_at + remaining, .leader_by = session_.read_at + wait};
 }
 
-/// False: the command was refused.
 bool service::is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call, const kv::caller& by) {
   const auto refuse = [&](const auto&... why) {
     session_.protocol->refuse(id, why...);

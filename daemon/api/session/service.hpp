@@ -93,6 +93,9 @@ class service {
   /// The request takes `held` bytes until then. The answer carries `id` and `slot` back. An `urgent` request may use
   /// the slots that admission control keeps for health checks. False: it was refused.
   bool call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask);
+  /// Checks a command's form and size, and the admin socket's level. False: the request was refused.
+  [[nodiscard]] bool is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call = {},
+                             const kv::caller& by = {});
   /// Submits a command at once and ignores its answer.
   void write_for_nobody(const node::credentials_ref& by, const kv::command& c);
   /// Passes the gathered requests to the group.
@@ -119,8 +122,6 @@ class service {
   [[nodiscard]] session_metrics& metrics() const { return session_.measured; }
 
  private:
-  [[nodiscard]] bool is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call,
-                             const kv::caller& by);
   node::read_request& read_transaction(std::uint64_t id, std::uint32_t slot, time_limits until,
                                        const node::credentials_ref& by, const kv::command& c,
                                        const kv::session_call& call = {});

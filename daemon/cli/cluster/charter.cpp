@@ -182,6 +182,9 @@ coro::task<std::string> review_charter(command_context* s, ledger::charter now, 
       [s](const ledger::charter_member& m) { return m.name == s->client.node_name(); });
   if (why.empty()) why = co_await ask_for_objection(s, next, next.level > now.level);
   if (!why.empty()) co_return why;
+  const auto rows = co_await ask_members(s);
+  if (const client::hotstuff_report* const h = rows ? health::hotstuff_in(*rows) : nullptr)
+    if (const std::string warning = quorum_warning(next, *h); !warning.empty()) remark(warning);
   const address_findings found = co_await check_addresses(s, now, next);
   for (const std::string& note : found.notes) remark(note);
   if (found.objection.empty() || forced) co_return std::string();

@@ -125,6 +125,25 @@ std::vector<std::string> charter_changes(const ledger::charter& now, const ledge
   return lines;
 }
 
+std::string quorum_warning(const ledger::charter& next, const client::hotstuff_report& now) {
+  const auto can_vote = [&](const ledger::charter_member& m) {
+    const auto seat = std::ranges::find(now.seats, m.id(), &client::seat_row::id);
+    return seat != now.seats.end() && !seat->is_faulty();
+  };
+  for (std::size_t row = 0; row < next.weights.size(); ++row) {
+    if (ledger::has_quorum(next, row, can_vote)) continue;
+    std::vector<std::string> absent;
+    for (std::size_t at = 0; at < next.members.size(); ++at)
+      if (next.weights[row][at] != 0 && !can_vote(next.members[at])) absent.push_back(next.members[at].name);
+    return "warning: " + listed(absent) + " cannot vote now, and the others are no quorum of the new weights" +
+           (next.weights.size() == 1 ? "" : " in row " + std::to_string(row + 1)) +
+           (next.level >= ledger::pledge_level
+                ? ". These weights wait until a quorum of them can vote"
+                : ". All writes can stop when these weights take effect. 'level: 10' prevents that");
+  }
+  return {};
+}
+
 coro::task<address_findings> check_addresses(command_context* s, ledger::charter now, ledger::charter next) {
   std::vector<dialed_member> all;
   for (const ledger::charter_member& m : next.members)

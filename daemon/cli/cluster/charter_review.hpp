@@ -12,6 +12,9 @@ namespace quorumd::cli {
 /// One line for each setting that differs, such as `changes members.acme.peer from "a:1" to "b:1"`.
 [[nodiscard]] std::vector<std::string> charter_changes(const ledger::charter& now, const ledger::charter& next);
 
+/// A warning if a row of the next charter has no quorum among the members that can vote now; otherwise empty.
+[[nodiscard]] std::string quorum_warning(const ledger::charter& next, const client::hotstuff_report& now);
+
 struct address_findings {
   std::vector<std::string> notes; ///< one for each dialed member
   std::string objection;          ///< why the charter looks wrong; empty if it does not

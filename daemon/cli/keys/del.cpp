@@ -2,6 +2,7 @@
 #include "daemon/cli/framework/terminal/confirmation.hpp"
 #include "daemon/cli/keys/key_range.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
+#include "daemon/cli/keys/receipt_option.hpp"
 
 #include <optional>
 #include <utility>
@@ -13,7 +14,7 @@ struct del_options {
   client::key_range range;
   bool prev_kv = false;
   spelling how = spelling::escaped;
-  again retry = again::no;
+  sending sent;
   bool asks = false;
 };
 
@@ -60,7 +61,7 @@ coro::task<int> del(command_context* s, const del_options* o) {
     if (declined) co_return *declined;
   }
   kv::command command = kv::delete_range{.key = o->range.key, .range_end = o->range.range_end, .prev_kv = o->prev_kv};
-  const client::call_result answer = co_await send(s, std::move(command), o->retry);
+  const client::call_result answer = co_await send(s, std::move(command), &o->sent);
   const auto* done = body_of<kv::reply>(answer);
   const auto* gone = reply_of<kv::delete_range_reply>(answer);
   if (gone == nullptr) co_return complain(failure_of(*s, answer));
@@ -87,9 +88,11 @@ coro::task<int> del(command_context* s, const del_options* o) {
 int run_del(const invocation& in) {
   auto range = key_range_of(in);
   if (range.has_error()) return complain(range.error());
+  const auto sent = sending_of(in);
+  if (sent.has_error()) return complain(sent.error());
   const bool may_be_slip = is_unspecific_range(range->key, range->range_end);
-  const del_options o{std::move(*range), in.has("prev-kv"), in.has("hex") ? spelling::hex : spelling::escaped,
-                      retry_of(in), may_be_slip && should_ask(in)};
+  const del_options o{std::move(*range), in.has("prev-kv"), in.has("hex") ? spelling::hex : spelling::escaped, *sent,
+                      may_be_slip && should_ask(in)};
   if (in.has("hex") && (!o.prev_kv || in.json()))
     return complain(usage("del: --hex only works with --prev-kv and text output"));
   if (in.has("dry-run") && (o.prev_kv || in.has("retry")))
@@ -103,12 +106,12 @@ command_spec del_command() {
   return {.name = "del",
           .summary = "delete a key or a range of keys",
           .arguments = {{"KEY"}},
-          .options = with_range_options(
+          .options = with_range_options(with_receipt_options(
               {{"prev-kv", "", option_kind::flag, "also print the deleted pairs as key<TAB>value lines"},
                {"hex", "", option_kind::flag, "print every byte of them as \\xHH"},
                retry_option(),
                yes_option(),
-               {"dry-run", "", option_kind::flag, "print how many keys it would delete, but delete none"}}),
+               {"dry-run", "", option_kind::flag, "print how many keys it would delete, but delete none"}})),
           .details = "Prints the number of deleted keys. Exits with 1 if a single key did not exist. At a\n"
                      "terminal, it asks before it deletes a range whose KEY is empty or has only slashes.",
           .examples = {"quorumd del greeting", "quorumd del /users/ --prefix --dry-run", "quorumd del /users/ --prefix",

@@ -1,8 +1,10 @@
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/keys/key_range.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
+#include "daemon/cli/keys/receipt_option.hpp"
 #include "daemon/cli/keys/sorted_keys.hpp"
 #include "daemon/client/range_pages.hpp"
+#include "daemon/receipt/statement.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -22,6 +24,13 @@ struct get_options {
   client::range_pages::what range;
 };
 
+int print_count(const command_context& s, const kv::range_reply& found) {
+  if (!s.json) return print(std::to_string(found.count) + "\n");
+  json_writer w;
+  return print(
+      w.begin_object().number("revision", found.revision.value()).number("count", found.count).end_object().line());
+}
+
 coro::task<int> count(command_context* s, client::range_pages::what w) {
   kv::range_request r;
   r.key = w.key;
@@ -32,17 +41,7 @@ coro::task<int> count(command_context* s, client::range_pages::what w) {
       client::range_read{.request = r, .serializable = w.serializable, .max_age = w.max_age, .keep = {}};
   const client::call_result answer = co_await s->call(std::move(body));
   const auto* found = body_of<kv::range_reply>(answer);
-  if (found == nullptr) co_return complain(failure_of(*s, answer));
-  std::string out;
-  if (s->json)
-    json_writer(out)
-        .begin_object()
-        .number("revision", found->revision.value())
-        .number("count", found->count)
-        .end_object();
-  else
-    out = std::to_string(found->count);
-  co_return print(out + "\n");
+  co_return found != nullptr ? print_count(*s, *found) : complain(failure_of(*s, answer));
 }
 
 /// Prints the answer of get. Text is printed as it comes, JSON at the end.
@@ -132,6 +131,26 @@ coro::task<int> get(command_context* s, get_options o) {
   co_return code;
 }
 
+/// A receipt covers one answer, so the members sort, and there are no pages.
+coro::task<int> get_with_receipt(command_context* s, get_options o, bool only_count, sending sent) {
+  kv::command command = receipt::command_for({.key = o.range.key,
+                                              .range_end = o.range.range_end,
+                                              .limit = o.limit,
+                                              .revision = o.range.revision,
+                                              .keys_only = o.part == shown_part::key,
+                                              .count_only = only_count,
+                                              .target = o.by,
+                                              .order = o.sorted ? o.order : kv::sort_order::none});
+  const client::call_result answer = co_await send(s, std::move(command), &sent);
+  const auto* const ran = reply_of<kv::txn_reply>(answer);
+  const auto* const found =
+      ran != nullptr && ran->responses.size() == 1 ? std::get_if<kv::range_reply>(&ran->responses[0].what) : nullptr;
+  if (found == nullptr) co_return complain(failure_of(*s, answer));
+  if (only_count) co_return print_count(*s, *found);
+  get_printer printer(o, s->json);
+  co_return printer.take(*found) ? printer.finish(found->count) : printer.code();
+}
+
 /// Reads the options for order and form of the output.
 result<void> take_output_options(const invocation& in, get_options& o) {
   const bool only_count = in.has("count-only");
@@ -173,6 +192,10 @@ int run_get(const invocation& in) {
   o.range.max_age = in.duration("max-age", {});
   o.limit = in.count("limit");
   const bool only_count = in.has("count-only");
+  const auto sent = sending_of(in);
+  if (sent.has_error()) return complain(sent.error());
+  if (in.has("receipt"))
+    return run_client(in, [&](command_context& s) { return get_with_receipt(&s, o, only_count, *sent); });
   return run_client(in, [&](command_context& s) { return only_count ? count(&s, o.range) : get(&s, o); });
 }
 
@@ -183,7 +206,7 @@ command_spec get_command() {
       .name = "get",
       .summary = "read a key or a range of keys",
       .arguments = {{"KEY"}},
-      .options = with_range_options(
+      .options = with_range_options(with_receipt_options(
           {{.name = "revision",
             .value = "R",
             .kind = option_kind::count,
@@ -197,7 +220,7 @@ command_spec get_command() {
            {"keys-only", "", option_kind::flag, "print only the keys"},
            {"print-value-only", "", option_kind::flag, "print only the values, unescaped, each with a line end"},
            {"count-only", "", option_kind::flag, "print only the number of keys"},
-           {"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"}}),
+           {"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"}})),
       .details =
           "Prints the value of a single key byte for byte, and adds a line end to text that has none. Prints a\n"
           "range as lines key<TAB>value with the escapes \\t \\n \\\\ \\xHH. Exits with 1 if a single key does not\n"
@@ -212,7 +235,7 @@ command_spec get_command() {
                    "quorumd get greeting --revision 42", "quorumd get config/ --prefix --max-age 2s",
                    "quorumd get '' --prefix --count-only",
                    "quorumd get /jobs/ --prefix --sort-by modify --order descend --limit 3",
-                   "quorumd get a --range-end n --print-value-only"},
+                   "quorumd get a --range-end n --print-value-only", "quorumd get acme/deed --receipt deed.json"},
       .run = run_get};
 }
 

@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
 #include "daemon/cli/keys/lease_name.hpp"
+#include "daemon/cli/keys/receipt_option.hpp"
 
 #include <chrono>
 #include <optional>
@@ -14,7 +15,7 @@ struct put_options {
   std::string value;
   bool prev_kv = false;
   spelling how = spelling::escaped;
-  again retry = again::no;
+  sending sent;
   lease_id lease{};
   std::chrono::seconds ttl{0}; ///< 0: no limit
 };
@@ -45,7 +46,7 @@ coro::task<int> put(command_context* s, put_options* o) {
     if (const auto failed = co_await grant_own(s, o)) co_return *failed;
   kv::command command =
       kv::put{.key = o->key, .value = o->value, .lease = o->lease, .prev_kv = o->prev_kv || own_lease};
-  const client::call_result answer = co_await send(s, std::move(command), o->retry);
+  const client::call_result answer = co_await send(s, std::move(command), &o->sent);
   const auto* done = body_of<kv::reply>(answer);
   const auto* was = reply_of<kv::put_reply>(answer);
   if (was == nullptr) co_return complain(failure_of(*s, answer));
@@ -78,8 +79,10 @@ result<std::string> read_value() {
 }
 
 int run_put(const invocation& in) {
+  const auto sent = sending_of(in);
+  if (sent.has_error()) return complain(sent.error());
   put_options o{in.argument(0), in.argument(1), in.has("prev-kv"), in.has("hex") ? spelling::hex : spelling::escaped,
-                retry_of(in)};
+                *sent};
   if (o.key.empty()) return complain(usage("put: the key is empty"));
   if (in.has("ttl") && in.has("lease"))
     return complain(usage("put: --ttl creates its own lease. Use either --ttl or --lease"));
@@ -105,11 +108,12 @@ command_spec put_command() {
   return {.name = "put",
           .summary = "set a key",
           .arguments = {{"KEY"}, {"VALUE"}},
-          .options = {{"prev-kv", "", option_kind::flag, "also print the replaced pair as key<TAB>value"},
-                      {"hex", "", option_kind::flag, "print every byte of it as \\xHH"},
-                      {"ttl", "30s", option_kind::duration, "delete the key after this time, unless it is put again"},
-                      {"lease", "ID", option_kind::text, "delete the key when this lease ends"},
-                      retry_option()},
+          .options = with_receipt_options(
+              {{"prev-kv", "", option_kind::flag, "also print the replaced pair as key<TAB>value"},
+               {"hex", "", option_kind::flag, "print every byte of it as \\xHH"},
+               {"ttl", "30s", option_kind::duration, "delete the key after this time, unless it is put again"},
+               {"lease", "ID", option_kind::text, "delete the key when this lease ends"},
+               retry_option()}),
           .details =
               "Prints OK when the put is durable on a majority of members, or its revision as JSON. With '-' as\n"
               "VALUE, it reads the value from standard input, byte for byte.",

@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/confirmation.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
+#include "daemon/cli/keys/receipt_option.hpp"
 #include "daemon/cli/keys/txn_text.hpp"
 
 #include <unistd.h>
@@ -82,9 +83,9 @@ struct json_printer {
   }
 };
 
-coro::task<int> txn(command_context* s, const parsed_txn* t, bool hex, again retry) {
+coro::task<int> txn(command_context* s, const parsed_txn* t, bool hex, const sending* sent) {
   kv::command command = t->what;
-  const client::call_result answer = co_await send(s, std::move(command), retry);
+  const client::call_result answer = co_await send(s, std::move(command), sent);
   const auto* done = body_of<kv::reply>(answer);
   const auto* ran = reply_of<kv::txn_reply>(answer);
   if (ran == nullptr) co_return complain(failure_of(*s, answer));
@@ -111,6 +112,8 @@ int run_txn(const invocation& in) {
   if (hex && in.json())
     return complain(usage("txn: --hex only works with text output. JSON has other bytes in key_base64 and "
                           "value_base64"));
+  const auto sent = sending_of(in);
+  if (sent.has_error()) return complain(sent.error());
   if (::isatty(STDIN_FILENO) == 1)
     remark("type compares, an empty line, operations, an empty line, operations otherwise; end with Ctrl-D");
   const auto parsed = read_txn(read_input_piece);
@@ -120,7 +123,7 @@ int run_txn(const invocation& in) {
   if (may_be_slip && should_ask(in) &&
       declines("A 'del' names nothing in particular, and may delete every key. Run the transaction?"))
     return config::exit_code::absent;
-  return run_client(in, [&](command_context& s) { return txn(&s, &*parsed, hex, retry_of(in)); });
+  return run_client(in, [&](command_context& s) { return txn(&s, &*parsed, hex, &*sent); });
 }
 
 } // namespace
@@ -129,9 +132,9 @@ command_spec txn_command() {
   return {
       .name = "txn",
       .summary = "run operations atomically if conditions hold",
-      .options = {{"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"},
-                  retry_option(),
-                  yes_option()},
+      .options = with_receipt_options({{"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"},
+                                       retry_option(),
+                                       yes_option()}),
       .details =
           "Reads etcdctl's text form from standard input: lines of compares, an empty line, the operations to\n"
           "run if all compares hold, an empty line, the operations to run otherwise.\n"

@@ -12,6 +12,10 @@ range prefix(const std::string& text) {
   return {text.empty() ? std::string(1, '\0') : text, kv::prefix_end(text)};
 }
 
+proof verify_receipt(const std::string& receipt, const std::string& charter_hash) {
+  return library::verify_receipt(receipt, charter_hash);
+}
+
 std::int64_t lease::id() const {
   return state_ ? static_cast<std::int64_t>(state_->life->id().value()) : 0;
 }
@@ -82,6 +86,14 @@ outcome client::commit(transaction t) {
 }
 void client::begin_commit(detail::call<outcome> c, transaction t) {
   engine_->begin(std::move(c), effect::write, library::commit(&engine_->on_loop().line, std::move(t)));
+}
+
+signed_outcome client::commit_with_receipt(transaction t, std::string nonce) {
+  return block(&client::begin_commit_with_receipt, std::move(t), std::move(nonce));
+}
+void client::begin_commit_with_receipt(detail::call<signed_outcome> c, transaction t, std::string nonce) {
+  engine_->begin(std::move(c), effect::write,
+                 library::commit_with_receipt(&engine_->on_loop().line, std::move(t), std::move(nonce)));
 }
 
 changes client::watch(range keys, position from, milliseconds wait) {

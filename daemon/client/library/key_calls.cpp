@@ -1,6 +1,8 @@
 #include "daemon/client/library/key_calls.hpp"
 
+#include "consensus/types/hex.hpp"
 #include "daemon/client/queue_place.hpp"
+#include "daemon/receipt/verify.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -63,6 +65,18 @@ kv::txn view_of(const v1::transaction& t) {
                             .relation = static_cast<kv::compare_relation>(c.relation),
                             .number = c.number,
                             .value = c.value});
+  return out;
+}
+
+v1::outcome outcome_of(const client::client_answer& answer) {
+  const auto& reply = expect<kv::reply>(answer.reply.body);
+  const auto& ran = expect<kv::txn_reply>(reply.body);
+  v1::outcome out{.succeeded = ran.succeeded, .revision = number_of(reply.revision), .reads = {}};
+  for (const kv::operation_reply& r : ran.responses) {
+    std::vector<v1::key_value>& pairs = out.reads.emplace_back();
+    if (const auto* found = std::get_if<kv::range_reply>(&r.what))
+      for (const kv::key_value_view& v : found->kvs) pairs.push_back(copy_of(v));
+  }
   return out;
 }
 
@@ -147,15 +161,34 @@ coro::task<std::int64_t> erase(line* l, v1::range keys) {
 coro::task<v1::outcome> commit(line* l, v1::transaction t) {
   kv::command c = view_of(t);
   const client::client_answer answer = co_await l->write(std::move(c));
-  const auto& reply = expect<kv::reply>(answer.reply.body);
-  const auto& ran = expect<kv::txn_reply>(reply.body);
-  v1::outcome out{.succeeded = ran.succeeded, .revision = number_of(reply.revision), .reads = {}};
-  for (const kv::operation_reply& r : ran.responses) {
-    std::vector<v1::key_value>& pairs = out.reads.emplace_back();
-    if (const auto* found = std::get_if<kv::range_reply>(&r.what))
-      for (const kv::key_value_view& v : found->kvs) pairs.push_back(copy_of(v));
-  }
+  co_return outcome_of(answer);
+}
+
+coro::task<v1::signed_outcome> commit_with_receipt(line* l, v1::transaction t, std::string nonce) {
+  v1::signed_outcome out;
+  const client::client_answer answer = co_await l->write_with_receipt(view_of(t), std::move(nonce), &out.receipt);
+  out.outcome = outcome_of(answer);
   co_return out;
+}
+
+v1::proof verify_receipt(const std::string& document, const std::string& charter_hash) {
+  const auto trusted = receipt::parse_hash(charter_hash);
+  if (!trusted) throw v1::error(v1::errc::invalid, "the hash of a charter has 64 hexadecimal digits");
+  auto p = receipt::verify(receipt::standard_verifier(), document, trusted);
+  if (!p) throw v1::error(v1::errc::invalid, "the receipt is not valid: " + p.error().text);
+  v1::proof out{.cluster = p->charter.name,
+                .charter_hash = hex_of_bytes(p->charter_hash),
+                .signers = {},
+                .total_weight = p->total_weight,
+                .revision = static_cast<std::int64_t>(p->revision),
+                .origin = p->origin,
+                .nonce = p->nonce,
+                .statement = std::move(p->statement)};
+  using std::chrono::system_clock;
+  constexpr std::uint64_t latest_ms = std::chrono::floor<milliseconds>(system_clock::duration::max()).count();
+  for (const receipt::signer& s : p->signers) // a faulty signer may name any time
+    out.signers.push_back({s.name, s.weight, system_clock::time_point(milliseconds(std::min(s.unix_ms, latest_ms)))});
+  return out;
 }
 
 coro::task<v1::changes> watch(line* l, v1::range keys, v1::position from, milliseconds wait) {

@@ -1,6 +1,7 @@
 #include "daemon/client/library/line.hpp"
 
 #include "daemon/client/large_answer.hpp"
+#include "daemon/client/receipt_call.hpp"
 #include "daemon/kv/split_answer.hpp"
 #include "daemon/kv/validate_command.hpp"
 
@@ -142,6 +143,14 @@ coro::task<client::client_answer> line::write(kv::command c) {
   if (answer) answer = co_await client::read_large_answer(&loop_, &client_, &whole, std::move(*answer), timeout_);
   if (!answer) throw error_of(answer.error());
   co_return std::move(*answer);
+}
+
+coro::task<client::client_answer> line::write_with_receipt(kv::command c, std::string nonce, std::string* receipt) {
+  client::call_result answer =
+      co_await client::call_with_receipt(&client_, &entropy_, &c, std::move(nonce), deadline(), receipt);
+  if (answer) co_return std::move(*answer);
+  const client::call_error& e = answer.error();
+  throw e.code() == request_errc::unknown ? v1::error(v1::errc::outcome_unknown, e.message()) : error_of(e);
 }
 
 coro::task<client::call_result> line::send(const client::client_body* command) {

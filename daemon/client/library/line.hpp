@@ -45,6 +45,9 @@ class line {
   }
   /// The command takes effect once, however often it has to be sent. Its answer may have any size.
   [[nodiscard]] coro::task<client::client_answer> write(kv::command c);
+  /// See client::call_with_receipt().
+  [[nodiscard]] coro::task<client::client_answer> write_with_receipt(kv::command c, std::string nonce,
+                                                                     std::string* receipt);
   [[nodiscard]] coro::task<void> stop();
 
  private:

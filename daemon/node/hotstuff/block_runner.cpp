@@ -41,10 +41,10 @@ void note_boot(kv::store& store, const hotstuff::batch& b, std::size_t members) 
 
 } // namespace
 
-block_runner::block_runner(applier& state, std::optional<ledger_state> ledger, listener* l)
+block_runner::block_runner(applier& state, std::optional<ledger_state> ledger, std::vector<listener*> listeners)
     : state_(state)
     , ledger_(std::move(ledger))
-    , listener_(l)
+    , listeners_(std::move(listeners))
     , rules_(state_, ledger_) {
   state_.obey(rules_);
 }
@@ -120,8 +120,8 @@ void block_runner::add_batch(const hotstuff::batch_ref& b) {
   if (first_->rights->level >= ledger::quota_level) note_boot(state_.store(), *b, first_->rights->members.size());
   if (b->sequence == 1)
     add(copy_into(arena_, membership::encode(b->origin, recorded_for(b->origin)), entry_kind::incarnations));
-  if (listener_ != nullptr)
-    listener_->batch_begins(*b, state_.applied() + entries_.size() + 1, term(ledger_->book.last_epoch().value()));
+  for (listener* const l : listeners_)
+    l->batch_begins(*b, state_.applied() + entries_.size() + 1, term(ledger_->book.last_epoch().value()));
   const ledger::batch_body body = ledger::parse_body(b->body).value_or(ledger::batch_body());
   for (const std::span<const std::byte> command : body.commands) add(copy_into(arena_, command, entry_kind::command));
   rules_.begin_batch(*b);
@@ -141,8 +141,8 @@ bool block_runner::add_ends() {
 
 bool block_runner::proceed() {
   if (blocks_.empty() || wants_snapshot_ || !state_.idle() || state_.is_loading()) return false;
-  if (const hotstuff::batch_ref done = std::exchange(running_, nullptr); done && listener_ != nullptr)
-    listener_->batch_applied(*done);
+  if (const hotstuff::batch_ref done = std::exchange(running_, nullptr))
+    for (listener* const l : listeners_) l->batch_applied(*done);
   rules_.end_batch();
   if (!first_) {
     auto rights = ledger_->book.in_force();

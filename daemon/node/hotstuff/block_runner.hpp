@@ -36,7 +36,7 @@ class block_runner {
   };
 
   /// Without a ledger, the member waits for its first snapshot.
-  block_runner(applier& state, std::optional<ledger_state> ledger, listener* l = nullptr);
+  block_runner(applier& state, std::optional<ledger_state> ledger, std::vector<listener*> listeners = {});
 
   /// Gives the store its first settings. A backup's users are turned off, and its leases end with the first block.
   void begin_cluster();
@@ -80,7 +80,7 @@ class block_runner {
 
   applier& state_;
   std::optional<ledger_state> ledger_;
-  listener* listener_;
+  const std::vector<listener*> listeners_;
   member_rules rules_;
   std::deque<hotstuff::block_ref> blocks_;
   std::size_t backlog_bytes_ = 0;

@@ -149,6 +149,12 @@ void core_driver::carry_out() {
   if (context_.batches.is_displaced()) context_.wake.set();
 }
 
+coro::time_point core_driver::try_journal() {
+  core_->save();
+  carry_out();
+  return context_.now();
+}
+
 void core_driver::answer(const hotstuff::fetch_request& f) {
   if (context_.outside.transport.room(f.from) == 0) return;
   if (const auto recent = context_.log.recent_after(f.after))

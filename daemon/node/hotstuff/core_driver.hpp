@@ -44,6 +44,12 @@ class core_driver final : private hotstuff::application {
   [[nodiscard]] coro::duration journal_wait() const {
     return syncing_.empty() ? coro::duration() : context_.now() - syncing_.front().second;
   }
+  /// Writes the journal as for a vote. Returns the moment for has_synced(). Only if there is a core.
+  [[nodiscard]] coro::time_point try_journal();
+  /// Whether all writes of the journal up to that moment are durable.
+  [[nodiscard]] bool has_synced(coro::time_point begun) const {
+    return syncing_.empty() || syncing_.front().second > begun;
+  }
 
  private:
   /// Measures signing and verifying.

@@ -56,12 +56,25 @@ bool has_failing_disk(const client::status_row& row) {
                              [](const health::condition& c) { return is(c, health::code::disk_failing); });
 }
 
+/// For a level above the first.
+std::uint64_t feature_of(std::uint16_t level) {
+  static_assert(ledger::newest_level == 10, "each level needs a feature");
+  return level >= ledger::pledge_level ? wire::feature_charter_level_10 : wire::feature_charter_level_9;
+}
+
+void add_next_weights(client::hotstuff_report& r, const ledger::book& book) {
+  for (const hotstuff::seat& next : book.next_seats()) {
+    r.next_total += next.weight;
+    const auto s = std::ranges::find(r.seats, next.id, &client::seat_row::id);
+    if (s != r.seats.end()) s->next_weight = next.weight;
+  }
+}
+
 /// A member stops when a quorum approves a level that its version lacks.
 std::string objection_to_level(const ledger::charter& now, const ledger::charter& next, const hotstuff_context& c) {
-  static_assert(ledger::newest_level == 9, "each level needs a feature");
   if (next.level <= now.level) return {};
   const std::string level = "level " + std::to_string(next.level);
-  const auto knows = [&c](node_id id) { return id == c.self() || c.lanes.knows(id, wire::feature_charter_level_9); };
+  const auto knows = [&](node_id id) { return id == c.self() || c.lanes.knows(id, feature_of(next.level)); };
   std::vector<std::string> older;
   for (const ledger::charter_member& m : next.members)
     if (c.lanes.is_connected(m.id()) && !knows(m.id())) older.push_back(m.name);
@@ -77,10 +90,13 @@ std::string objection_to_level(const ledger::charter& now, const ledger::charter
 } // namespace
 
 hotstuff_cluster::hotstuff_cluster(const hotstuff_context& c, const core_driver& driver, own_writes& writes,
+                                   receipt_collector& receipts, const pledge_board& pledges,
                                    hotstuff_snapshots& snapshots)
     : context_(c)
     , driver_(driver)
     , writes_(writes)
+    , receipts_(receipts)
+    , pledges_(pledges)
     , snapshots_(snapshots)
     , status_({.self = c.self(), .group = chain_group, .transport = c.outside.transport, .source = *this})
     , progress_(wait_limit(c.options), c.now())
@@ -119,7 +135,8 @@ void hotstuff_cluster::follow_charter() {
   admit(std::vector(admitted_));
   // An earlier version would take this level's messages for malformed, and blame every correct member.
   if (c.level >= ledger::quota_level)
-    context_.outside.peers.require({wire::feature_charter_level_9, "the charter has level 9", "0.7.0"});
+    context_.outside.peers.require({feature_of(c.level), "the charter has level " + std::to_string(c.level),
+                                    c.level >= ledger::pledge_level ? "0.8.0" : "0.7.0"});
   const bool is_removed = !is_named_in(c) && !is_named_in(driver_.trusted());
   const std::string how = "charter " + std::to_string(c.serial) +
                           " has removed this member. It serves no clients. Stop it once the others are in that charter";
@@ -281,10 +298,15 @@ std::string hotstuff_cluster::waits() const {
   if (is_time_ahead()) return stuck_time(driver_.book(), context_.calendar_ms());
   if (!delay) return {};
   std::vector<std::string> names;
+  const std::vector<ledger::pledge> pledged = pledges_.fresh();
   for (const node_id id : delay->silent)
-    if (in_force().find(id) != nullptr) names.push_back(driver_.name_of(id));
-  return std::string(delay->of_charter ? "the approved charter" : "the timetable's next row") +
-         " waits for a quorum of its weights. These members are away, or their clocks are behind: " + joined(names);
+    if (in_force().find(id) != nullptr && !std::ranges::contains(pledged, id, &ledger::pledge::member))
+      names.push_back(driver_.name_of(id));
+  const std::string change = delay->of_charter ? "the approved charter" : "the timetable's next row";
+  if (names.empty()) return change + " waits for a quorum of its weights whose members reach each other";
+  return change + " waits for a quorum of its weights. These members " +
+         (driver_.book().takes_pledges() ? "are out of reach or cannot vote" : "are away") +
+         ", or their clocks are behind: " + joined(names);
 }
 
 /// A repair or a delayed charter matters more.
@@ -315,7 +337,8 @@ client::hotstuff_report hotstuff_cluster::report() const {
                        .connected = s.id == context_.self() || context_.lanes.is_connected(s.id),
                        .accused = accused_.contains(s.id),
                        .refused = context_.lanes.refused(s.id),
-                       .approves = approval_of(s.id)});
+                       .approves = approval_of(s.id),
+                       .is_awaited = core != nullptr && core->is_awaited(s.id)});
   }
   add_usage(r, c, context_.runner.ledger());
   if (core == nullptr) return r;
@@ -326,6 +349,7 @@ client::hotstuff_report hotstuff_cluster::report() const {
   r.height = core->committed().value();
   r.timeout_ms = static_cast<std::uint64_t>(core->current_timeout().count());
   r.next_row_ms = driver_.book().next_row_ms();
+  add_next_weights(r, driver_.book());
   return r;
 }
 

@@ -4,7 +4,9 @@
 #include "daemon/node/group/status_collector.hpp"
 #include "daemon/node/hotstuff/health_board.hpp"
 #include "daemon/node/hotstuff/hotstuff_snapshots.hpp"
+#include "daemon/node/hotstuff/pledge_board.hpp"
 #include "daemon/node/hotstuff/progress_gauge.hpp"
+#include "daemon/node/hotstuff/receipt_collector.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +25,7 @@ namespace quorumd::node {
 class hotstuff_cluster final : public cluster_view, private charter_service, private status_source {
  public:
   hotstuff_cluster(const hotstuff_context& c, const core_driver& driver, own_writes& writes,
-                   hotstuff_snapshots& snapshots);
+                   receipt_collector& receipts, const pledge_board& pledges, hotstuff_snapshots& snapshots);
 
   /// Announces a new view, epoch or charter, and admits the charter's members.
   void follow();
@@ -53,6 +55,10 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   admin_services administration() override { return {.charter = this}; }
   void ask_charter(const client::charter_request& r, const credentials_ref& by, coro::time_point deadline,
                    charter_receiver done) override;
+  void ask_receipt(const client::receipt_request& r, const reply_to& asker, coro::time_point deadline,
+                   receipt_receiver done) override {
+    receipts_.ask(r, asker, deadline, std::move(done));
+  }
   void copy_snapshot(const client::snapshot_request& r, snapshot_format f, kv::keyspace_id,
                      snapshot_receiver done) override {
     snapshots_.copies().ask(r, std::move(done), f);
@@ -67,8 +73,8 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] std::string waits() const;
   [[nodiscard]] client::charter_reply charter_now() const;
   [[nodiscard]] std::string objection_to_approval(std::span<const std::byte> encoded) const;
-  /// The hash of the charter that the member approves; empty if there is none.
   [[nodiscard]] bool is_time_ahead() const;
+  /// The hash of the charter that the member approves; empty if there is none.
   [[nodiscard]] std::string approval_of(node_id id) const;
   [[nodiscard]] bool is_named_in(const ledger::charter& c) const;
   void measure();
@@ -79,6 +85,8 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   const hotstuff_context& context_;
   const core_driver& driver_;
   own_writes& writes_;
+  receipt_collector& receipts_;
+  const pledge_board& pledges_;
   hotstuff_snapshots& snapshots_;
   roster roster_;
   status_collector status_;

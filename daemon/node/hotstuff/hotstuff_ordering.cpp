@@ -27,13 +27,18 @@ hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_resources s, c
     , writes_(context_)
     , clock_(options_.self.id)
     , batches_(context_, clock_)
-    , runner_(context_.state, std::move(from.ledger), &batches_)
+    , signer_(context_, clock_)
+    , receipts_(context_, writes_, signer_)
+    , runner_(context_.state, std::move(from.ledger), {&batches_, &signer_})
     , driver_(context_, std::move(from.journal))
+    , pledges_(context_, driver_, clock_)
+    , annex_(context_, driver_, pledges_)
     , repair_(context_, driver_, std::move(from.lost))
     , snapshots_(context_, driver_, repair_, from.snapshot)
-    , cluster_(context_, driver_, writes_, snapshots_) {
+    , cluster_(context_, driver_, writes_, receipts_, pledges_, snapshots_) {
   context_.queues.set(waits_for::proposal, writes_);
   context_.queues.set(waits_for::leader, batches_);
+  context_.queues.set(waits_for::signatures, receipts_);
 }
 
 void hotstuff_ordering::start() {
@@ -64,10 +69,12 @@ void hotstuff_ordering::take(peer_event& e) {
   lanes_.take(e);
   if (what == peer_event::kind::up) {
     snapshots_.stream_began(from);
+    signer_.stream_began(from);
     if (core != nullptr) core->stream_began(from);
   } else if (what == peer_event::kind::down) {
     snapshots_.stream_lost(from);
     repair_.stream_lost(from);
+    pledges_.stream_lost(from);
     if (core != nullptr) core->stream_lost(from);
   }
 }
@@ -96,6 +103,8 @@ void hotstuff_ordering::handle(node_id from, wire::peer_message& m) {
   std::optional<side_message> side = decode_side(own->bytes.bytes);
   if (!side) return lanes_.refuse(from, "a message is malformed");
   if (const auto* clock = std::get_if<clock_message>(&*side)) return take_clock(from, *clock);
+  if (const auto* share = std::get_if<receipt_share>(&*side)) return receipts_.take(from, *share);
+  if (const auto* pledge = std::get_if<pledge_message>(&*side)) return pledges_.take(from, *pledge);
   snapshots_.take(from, std::move(*side));
 }
 
@@ -153,7 +162,6 @@ void hotstuff_ordering::read_clock() {
 /// its own clock, or when its last one was ahead. Its first batch also tells it that it has caught up.
 coro::time_point hotstuff_ordering::clock_due() const {
   const ledger::book& book = driver_.book();
-  if (!batches_.empty() || context_.admitted.is_closed()) return coro::time_point::max();
   if (book.head_of(context_.self()).sequence == 0) return {};
   if (book.clock_of(context_.self()) > clock_.now_ms() + ledger::setback_ms) return sent_at_ + clock_spacing;
   if (cluster_.wants_probe()) return {};
@@ -174,15 +182,16 @@ coro::time_point hotstuff_ordering::batch_due() {
     return coro::time_point::max();
   read_clock();
   if (const auto until = clock_.waits_until()) return *until;
-
-  return writes_.has_work() ? batches_.next_at(*core, writes_) : clock_due();
+  if (writes_.has_work()) return batches_.next_at(*core, writes_);
+  const bool is_idle = batches_.empty() && !context_.admitted.is_closed();
+  return is_idle ? std::min(clock_due(), annex_.due()) : coro::time_point::max();
 }
 
 bool hotstuff_ordering::send_batch() {
   if (batch_due() > context_.now() || clock_.waits_until()) return false;
   const hotstuff::origin_head head = driver_.book().head_of(context_.self());
   batches_.resend_displaced(*driver_.core(), head);
-  auto [body, riders] = writes_.take();
+  auto [body, riders] = writes_.take(annex_.take());
   batches_.send(*driver_.core(), head, std::move(body), std::move(riders));
   sent_at_ = context_.now();
   return true;
@@ -190,15 +199,18 @@ bool hotstuff_ordering::send_batch() {
 
 bool hotstuff_ordering::proceed() {
   if (!std::exchange(has_input_, false)) return runner_.proceed() || snapshots_.begin_due();
+  receipts_.start_waiting();
   send_batch();
   driver_.carry_out();
+  pledges_.proceed();
+  if (driver_.core() != nullptr) annex_.observe();
   has_input_ = batch_due() <= context_.now();
   return true;
 }
 
 coro::time_point hotstuff_ordering::writes_due() {
   const coro::time_point due =
-      std::min({driver_.due(), batch_due(), has_room() ? lanes_.due() : coro::time_point::max()});
+      std::min({driver_.due(), batch_due(), pledges_.due(), has_room() ? lanes_.due() : coro::time_point::max()});
   return due <= context_.now() ? coro::time_point() : due;
 }
 

@@ -3,6 +3,7 @@
 #include "daemon/node/group/ordering.hpp"
 #include "daemon/node/hotstuff/hotstuff_cluster.hpp"
 #include "daemon/node/hotstuff/hotstuff_recovery.hpp"
+#include "daemon/node/hotstuff/own_annex.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -77,8 +78,12 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   own_writes writes_;
   cluster_clock clock_;
   own_batches batches_;
+  receipt_signer signer_;
+  receipt_collector receipts_;
   block_runner runner_;
   core_driver driver_;
+  pledge_board pledges_;
+  own_annex annex_;
   state_repair repair_;
   hotstuff_snapshots snapshots_;
   hotstuff_cluster cluster_;

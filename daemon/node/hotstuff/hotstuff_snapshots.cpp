@@ -137,7 +137,7 @@ void hotstuff_snapshots::stream_began(node_id id) {
 }
 
 void hotstuff_snapshots::take(node_id from, side_message m) {
-  std::visit(overloaded{[](const clock_message&) {},
+  std::visit(overloaded{[](const clock_message&) {}, [](const receipt_share&) {}, [](const pledge_message&) {},
                         [&](member_report& r) {
                           board_.take(from, std::move(r));
                           has_news_ = true;

@@ -182,7 +182,9 @@ void member_rules::after(const kv::logged_command& c, const kv::result<kv::reply
     ledger_->used.count_revision(member_ != nullptr ? member_->id() : node_id(), store, *rights_);
   if (member_ == nullptr || repeats_) return;
   // A command with too large an answer has been undone, and nothing shows how much it had changed.
-  const bool was_undone = !r && r.error().code() == kv::errc::reply_too_large;
+  const auto* const t = std::get_if<kv::txn>(&c.what);
+  const bool has_only_read = rights_->level >= ledger::pledge_level && t != nullptr && kv::only_reads(*t);
+  const bool was_undone = !r && r.error().code() == kv::errc::reply_too_large && !has_only_read;
   if (may_visit_many(c.what)) spent_[member_->id()].visits += was_undone ? kv::txn_visits_max : store.counted_visits();
   if (!r) return;
   ledger::holdings& held = ledger_->held;

@@ -1,5 +1,6 @@
 #include "daemon/node/hotstuff/own_writes.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
 #include "daemon/node/common/requests/reply_estimate.hpp"
@@ -22,7 +23,7 @@ std::span<const std::byte> command_in(const write_request& r) {
 
 } // namespace
 
-void own_writes::add(write_request r) {
+void own_writes::add(write_request r, std::optional<ledger::signature_request> signatures) {
   const auto c = kv::decode_command(command_in(r));
   if (!c) return context_.sinks.write_failed(r.to, request_errc::invalid);
   if (const std::string_view why = ledger::why_not_offered(c->what); !why.empty())
@@ -47,7 +48,13 @@ void own_writes::add(write_request r) {
   if (r.arrival.handed != coro::time_point())
     context_.stages.metrics().put.inbox.record(context_.stages.turn() - r.arrival.handed);
   waiting_bytes_ += command_in(r).size();
+  if (signatures) signatures_.emplace_back(answer_id::of(r.to), std::move(*signatures));
+  QUORUMD_INVARIANT(signatures_.size() <= ledger::batch_receipts_max, "one batch can ask for all signatures");
   waiting_.add(std::move(r));
+}
+
+own_writes::signature_requests::iterator own_writes::signatures_for(const write_request& r) {
+  return std::ranges::find(signatures_, answer_id::of(r.to), &signature_requests::value_type::first);
 }
 
 void own_writes::add_reads(std::uint64_t number) {
@@ -64,6 +71,7 @@ void own_writes::add_approval(hotstuff::bytes charter, approval_waiter waiter) {
 
 void own_writes::fail(const write_request& r, request_errc why, std::string_view detail) {
   waiting_bytes_ -= command_in(r).size();
+  if (const auto asked = signatures_for(r); asked != signatures_.end()) signatures_.erase(asked);
   context_.sinks.write_failed(r.to, why, detail);
 }
 
@@ -92,7 +100,7 @@ bool own_writes::is_crowded() const {
   return waiting_bytes_ >= usual_batch_bytes || waiting_.size() >= ledger::batch_commands_max;
 }
 
-std::pair<hotstuff::bytes, batch_riders> own_writes::take() {
+std::pair<hotstuff::bytes, batch_riders> own_writes::take(ledger::annex annex) {
   batch_riders riders = std::exchange(next_, {});
   const hotstuff::bytes approval = std::exchange(approval_, {});
   ledger::batch_body body{.approval = approval, .commands = {}};
@@ -101,6 +109,12 @@ std::pair<hotstuff::bytes, batch_riders> own_writes::take() {
   while (write_request* const r = kept.size() < ledger::batch_commands_max ? next_with_room() : nullptr) {
     const std::span<const std::byte> command = command_in(*r);
     if (bytes != 0 && bytes + command.size() > usual_batch_bytes) break;
+    if (const auto asked = signatures_for(*r); asked != signatures_.end()) {
+      if (!approval.empty()) break;
+      asked->second.command = static_cast<std::uint32_t>(kept.size());
+      annex.receipts.push_back(std::move(asked->second));
+      signatures_.erase(asked);
+    }
     if (r->answers && r->to.sink != nullptr) {
       r->to.reserved = room_to_reserve(&context_.state.store(), command);
       r->to.sink->reserve(r->to);
@@ -113,6 +127,8 @@ std::pair<hotstuff::bytes, batch_riders> own_writes::take() {
     waiting_.spent(command.size() + queueing_cost + cost_of_room(r->to), true);
   }
   waiting_bytes_ -= bytes;
+  const hotstuff::bytes said = ledger::encode(annex);
+  if (approval.empty()) body.approval = said;
   return {ledger::encode(body), std::move(riders)};
 }
 

@@ -2,10 +2,12 @@
 
 #include "daemon/node/common/requests/fair_queue.hpp"
 #include "daemon/node/hotstuff/hotstuff_context.hpp"
+#include "daemon/node/hotstuff/ledger/annex.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -36,8 +38,9 @@ class own_writes final : public request_queue {
   explicit own_writes(const hotstuff_context& c)
       : context_(c) {}
 
-  /// Refuses every command that the other members would not vote for.
-  void add(write_request r);
+  /// Refuses every command that the other members would not vote for. With `signatures`, the batch asks them to sign
+  /// the reply.
+  void add(write_request r, std::optional<ledger::signature_request> signatures = std::nullopt);
   void add_reads(std::uint64_t number);
   void add_approval(hotstuff::bytes charter, approval_waiter waiter);
   void set_quorum(bool reached) { has_quorum_ = reached; }
@@ -46,8 +49,8 @@ class own_writes final : public request_queue {
   /// Whether the waiting commands fill a batch.
   [[nodiscard]] bool is_crowded() const;
   [[nodiscard]] std::size_t bytes() const { return waiting_bytes_; }
-  /// The body of the next batch, which may have nothing.
-  [[nodiscard]] std::pair<hotstuff::bytes, batch_riders> take();
+  /// The body of the next batch, which may have nothing. An approval leaves no room for the annex.
+  [[nodiscard]] std::pair<hotstuff::bytes, batch_riders> take(ledger::annex annex);
 
   [[nodiscard]] std::size_t size() const override { return waiting_.size() + (next_.approver.done ? 1 : 0); }
   void expire(coro::time_point now) override;
@@ -55,13 +58,17 @@ class own_writes final : public request_queue {
   void end() override { refuse(request_errc::shutting_down, {}); }
 
  private:
+  using signature_requests = std::vector<std::pair<answer_id, ledger::signature_request>>;
+
+  [[nodiscard]] signature_requests::iterator signatures_for(const write_request& r);
   [[nodiscard]] write_request* next_with_room();
   void fail(const write_request& r, request_errc why, std::string_view detail = {});
 
   const hotstuff_context& context_;
   fair_queue<write_request> waiting_;
   std::size_t waiting_bytes_ = 0;
-  batch_riders next_; ///< without the writes
+  signature_requests signatures_; ///< for some of the waiting writes
+  batch_riders next_;             ///< without the writes
   hotstuff::bytes approval_;
   bool has_quorum_ = false;
   chunk_arena arena_;

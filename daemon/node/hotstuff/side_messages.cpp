@@ -30,6 +30,9 @@ hotstuff::bytes encode_side(const side_message& m) {
   hotstuff::byte_writer w;
   w.put(static_cast<std::uint8_t>(first_side_kind + m.index()));
   if (const auto* c = std::get_if<clock_message>(&m)) w.put(c->is_answer, c->round, c->calendar_ms);
+  if (const auto* s = std::get_if<receipt_share>(&m)) w.put(s->ticket, s->given.unix_ms, s->given.value);
+  if (const auto* p = std::get_if<pledge_message>(&m))
+    w.put(p->since, p->given.clock_ms, p->given.reached, p->given.value);
   if (const auto* request = std::get_if<piece_request>(&m)) w.put(request->height, request->offset);
   if (const auto* piece = std::get_if<snapshot_piece>(&m))
     w.put(piece->of.height, piece->of.offset, std::span(piece->bytes));
@@ -53,6 +56,12 @@ std::optional<side_message> decode_side(std::span<const std::byte> from) {
   } else if (kind == 3) {
     clock_message& c = m.emplace<clock_message>();
     r.get(c.is_answer, c.round, c.calendar_ms);
+  } else if (kind == 4) {
+    receipt_share& s = m.emplace<receipt_share>();
+    r.get(s.ticket, s.given.unix_ms, s.given.value);
+  } else if (kind == 5) {
+    pledge_message& p = m.emplace<pledge_message>();
+    r.get(p.since, p.given.clock_ms, p.given.reached, p.given.value);
   } else {
     piece_request of;
     r.get(of.height, of.offset).require(of.offset <= number_max);

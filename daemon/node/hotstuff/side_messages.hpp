@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/node/hotstuff/common_snapshot.hpp"
+#include "daemon/receipt/document.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -39,7 +40,20 @@ struct clock_message {
   std::uint64_t calendar_ms = 0; ///< the sender's own, without a correction
 };
 
-using side_message = std::variant<member_report, piece_request, snapshot_piece, clock_message>;
+/// Answers a ledger::signature_request.
+struct receipt_share {
+  std::uint64_t ticket = 0;
+  receipt::share given;
+};
+
+/// The sender's ledger::pledge. Only for members with feature_charter_level_10.
+struct pledge_message {
+  hotstuff::block_height since;
+  ledger::pledge given; ///< its member is not sent
+};
+
+using side_message =
+    std::variant<member_report, piece_request, snapshot_piece, clock_message, receipt_share, pledge_message>;
 
 [[nodiscard]] bool is_side_message(std::span<const std::byte> from);
 [[nodiscard]] hotstuff::bytes encode_side(const side_message& m);

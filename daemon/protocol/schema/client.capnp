@@ -235,6 +235,7 @@ struct Request {
     siteReport @23 :SiteRow;
     log @24 :LogRequest;
     clients @25 :ClientsRequest;
+    receipt @26 :ReceiptRequest;
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -279,6 +280,8 @@ struct Seat {
   # 0 sound, 1 timed out alone, 2 full disk, 3 slow disk, 4 no state, 5 lagging, 6 silent, 7 partitioned, 8 not voting
   state @9 :UInt8;
   cutFrom @10 :UInt64;  # with state 7: a voter to which it has no stream
+  nextWeight @11 :UInt32;
+  isAwaited @12 :Bool;  # large writes have lately waited for it
 }
 
 struct Hotstuff {
@@ -296,6 +299,7 @@ struct Hotstuff {
   unownedBytes @11 :UInt64;  # the keys that count for no member
   stalledMs @12 :UInt64;  # how long its writes have not committed; 0: they do
   isTimeAhead @13 :Bool;  # `waits` says that wrong clocks have left the log's time in the future
+  nextTotal @14 :UInt64;  # the sum of the weights of the approved charter, or of the next row; 0: no change is planned
 }
 
 struct SignedText {
@@ -307,6 +311,16 @@ struct SignedText {
 struct CharterReply {
   charter @0 :Data;
   evidence @1 :List(SignedText);
+}
+
+struct ReceiptRequest {
+  command @0 :Data;  # a put, a deletion or a transaction, as the payload of an entry
+  nonce @1 :Data;
+}
+
+struct ReceiptReply {
+  outcome @0 :Data;  # a segment whose root is an Outcome
+  receipt @1 :Data;  # empty if the outcome is an error
 }
 
 struct StatusRow {
@@ -623,5 +637,6 @@ struct Reply {
     log @19 :LogReply;
     clients @20 :ClientsReply;
     usage @21 :Usage;
+    receipt @22 :ReceiptReply;
   }
 }

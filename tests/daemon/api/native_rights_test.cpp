@@ -1,3 +1,4 @@
+#include "daemon/receipt/statement.hpp"
 #include "tests/daemon/api/etcd/rights_rig.hpp"
 
 #include <set>
@@ -37,6 +38,8 @@ std::vector<native_row> native_rows() {
       {client::status_request{}, user, read},
       {client::members_request{}, user, read},
       {client::charter_request{}, user, read},
+      {client::receipt_request{receipt::encoded_command(receipt::command_for({.key = "k"})), "n"}, user, read},
+      {client::receipt_request{receipt::encoded_command(kv::put{.key = "k"}), "n"}, user, all}, // Raft refuses both
       {client::site_report{{.name = "s1"}}, user, all}, // a user who is no site gets another refusal
       {command(kv::open_session{.idle_ms_max = 60'000}), user, all},
       {command(kv::grant_lease{.ttl_s = 60}), user, all},

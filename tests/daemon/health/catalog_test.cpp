@@ -107,6 +107,8 @@ const std::map<code, std::function<void(evidence&)>>& causes() {
       {not_serving, [](evidence& e) { e.hotstuff() = {.seats = {}, .waits = "this member fetches a snapshot"}; }},
       {change_waits, [](evidence& e) { e.hotstuff().waits = "the next row waits for n3"; }},
       {not_voting, [](evidence& e) { e.hotstuff().seats[2].state = client::voter_state::not_voting; }},
+      {member_awaited, [](evidence& e) { e.hotstuff().seats[2].is_awaited = true; }},
+      {next_quorum_missing, [](evidence& e) { e.hotstuff().next_total = 3; }},
       {double_vote, [](evidence& e) { e.hotstuff().seats[2].accused = true; }},
       {invalid_messages, [](evidence& e) { e.hotstuff().seats[2].refused = 1; }}};
   return all;

@@ -62,8 +62,8 @@ TEST_CASE("a charter that no cluster can run is a mistake of the whole file") {
   CHECK(charter_mistakes("d: 1", "d: 2") ==
         "c.yaml: in row 1 of the weights, d holds 2 of 5. Every member must hold less than a third\n");
   CHECK(charter_mistakes("d: 1", "d: 4294967297").contains("a weight above"));
-  CHECK(charter_mistakes("level: 9", "level: 65544").contains("does not know level"));
-  CHECK(charter_mistakes("level: 9\nmembers:\n  a:", "members:\n  a:\n    quota_bytes: 1MiB") ==
+  CHECK(charter_mistakes("level: 10", "level: 65544").contains("does not know level"));
+  CHECK(charter_mistakes("level: 10\nmembers:\n  a:", "members:\n  a:\n    quota_bytes: 1MiB") ==
         "c.yaml: a member's quota needs 'level: 9'\n");
   CHECK(parse_charter("", "c.yaml").has_error());
 }

@@ -44,7 +44,10 @@ void agreement_checker::look_at_ledger(const member_plan& m, const node::block_r
   const node::block_mark& mark = runner.marks().back();
   const node::ledger_state& ledger = *runner.ledger();
   if (mark.height != ledger.book.height() || std::exchange(looked_at_[m.host], mark.height) == mark.height) return;
-  if (*ledger.book.in_force() != plan_.first && *ledger.book.in_force() != plan_.next)
+  const ledger::charter& now = *ledger.book.in_force();
+  const bool has_other_weights =
+      plan_.loses_members && now.serial == plan_.last().serial + 1 && now.members == plan_.last().members;
+  if (now != plan_.first && now != plan_.next && !has_other_weights)
     cluster_.complain(m.name() + " follows a charter that no correct member has approved");
   compare(marks_, mark.height.value(), sum_of(hotstuff::byte_writer().put(mark.hash)), m, "the mark of block");
   hotstuff::byte_writer all;

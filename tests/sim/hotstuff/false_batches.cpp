@@ -83,6 +83,21 @@ bytes false_charter(liar_context& c, const ledger::book& book) {
   return text;
 }
 
+bytes false_annex(liar_context& c, const node::core_driver& driver) {
+  const hotstuff::core& core = *driver.core();
+  ledger::annex a{.pledged_for = driver.book().epoch_end().due_since()};
+  ledger::pledge own{.clock_ms = number_max, .reached = UINT16_MAX};
+  own.value = c.self.keys->sign(ledger::pledge_text(driver.book().chain(), a.pledged_for, own));
+  for (const member_plan& m : c.plan.members) a.pledges.emplace_back(own).member = m.id();
+  if (c.random.coin()) a.endorsement = c.self.keys->sign({});
+  if (c.random.coin()) a.rejoins = {core.members().epoch, core.view()};
+  for (std::uint32_t at = 0; at != 20; ++at)
+    if (c.random.below(3) == 0) a.receipts.push_back({at, c.random.next(), std::string(c.random.below(70), 'n')});
+  bytes text = ledger::encode(a);
+  if (!text.empty() && c.random.below(8) == 0) text.pop_back();
+  return text;
+}
+
 } // namespace
 
 hotstuff::batch_ref forge_batch(liar_context& c, const node::core_driver& driver) {
@@ -99,9 +114,10 @@ hotstuff::batch_ref forge_batch(liar_context& c, const node::core_driver& driver
     commands = {trespassing_command(c), rightful_command(c), trespassing_command(c)};
     if (c.random.below(8) == 0) approval = false_charter(c, driver.book());
   }
+  if (approval.empty() && c.tells(lie::false_annex, 500)) approval = false_annex(c, driver);
   if (c.tells(lie::false_clock, 600))
     clock_ms = c.random.pick(std::array<std::uint64_t, 4>{0, clock_ms + 3000, clock_ms + 3'600'000, number_max});
-  else if (commands.empty())
+  else if (commands.empty() && approval.empty())
     return nullptr;
   const hotstuff::origin_head head = driver.book().head_of(origin->id());
   return driver.core()->signatures().seal({.origin = origin->id(),

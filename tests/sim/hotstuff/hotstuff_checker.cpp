@@ -142,6 +142,10 @@ std::string hotstuff_checker::why_not_settled() const {
     if (!cluster_.up(id)) return name_of(id) + " is not up";
     if (cluster_.the_node(id).the_keyspace().store().applied() < cluster_.changes().last())
       return name_of(id) + " has not applied the log";
+    const node::core_driver* const driver = driver_of(cluster_.machine_of(id));
+    if (plan_.has_pledges() && driver != nullptr && driver->core()->has_timed_out() &&
+        plan_.is_correct(driver->core()->leader()))
+      return name_of(id) + " has timed out alone, and does not vote";
   }
   return {};
 }

@@ -1,11 +1,13 @@
 #include "tests/sim/hotstuff/hotstuff_plan.hpp"
 
+#include "daemon/node/hotstuff/ledger/succession.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
 #include "tests/support/toy_crypto.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <ranges>
 #include <span>
 
 namespace quorumd::sim {
@@ -33,6 +35,14 @@ member_plan draw_member(host_id host, bool signs_really, prng& p) {
   return m;
 }
 
+/// A member's quota is too large for the usual clients, and small enough for the quota_filler to reach it first.
+void draw_quotas(ledger::charter& c, prng p) {
+  if (c.level < ledger::quota_level || p.below(3) == 0) return;
+  for (ledger::charter_member& m : c.members) m.quota_bytes = p.below(4) == 0 ? 0 : c.settings.quota_bytes / 3;
+}
+
+} // namespace
+
 void draw_timetable(ledger::charter& c, prng& p) {
   c.weights.resize(p.between(1, 3));
   c.period_ms = c.weights.size() == 1 ? 0 : p.pick(std::array<std::uint64_t, 3>{1000, 3000, 8000});
@@ -45,15 +55,7 @@ void draw_timetable(ledger::charter& c, prng& p) {
   } while (!ledger::objection_to(c).empty());
 }
 
-/// A member's quota is too large for the usual clients, and small enough for the quota_filler to reach it first.
-void draw_quotas(ledger::charter& c, prng p) {
-  if (c.level < ledger::quota_level || p.below(3) == 0) return;
-  for (ledger::charter_member& m : c.members) m.quota_bytes = p.below(4) == 0 ? 0 : c.settings.quota_bytes / 3;
-}
-
-} // namespace
-
-hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes, bool is_newest)
+hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes, bool names_batches)
     : signs_really(p.below(16) == 0)
     , timeout(p.pick(std::array{200ms, 400ms, 1000ms}))
     , calendar(std::chrono::years(55) + std::chrono::milliseconds(p.below(60'000)))
@@ -69,9 +71,9 @@ hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar
   first.snapshot_every_bytes = p.pick(std::array<std::uint64_t, 4>{16, 64, 256, 1024}) * 1024;
   for (const member_plan& m : members) first.members.push_back(m.listed);
   draw_timetable(first, p);
-  const std::uint64_t levels = is_newest ? 2 : p.fork(1).below(5);
-  const bool raises = levels == 0;
-  first.level = levels < 2 ? ledger::first_level : ledger::newest_level;
+  const std::uint64_t levels = p.fork(1).between(names_batches ? 2 : 0, 8);
+  const bool raises = levels == 0 || levels == 2;
+  first.level = levels < 2 ? ledger::first_level : levels < 4 ? ledger::quota_level : ledger::newest_level;
   draw_quotas(first, p.fork(2));
   if (!changes && !raises) return;
 
@@ -85,8 +87,12 @@ hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar
   next->members.clear();
   for (const member_plan& m : members)
     if (!m.leaves) next->members.push_back(m.listed);
-  draw_timetable(*next, p);
   if (raises) next->level = ledger::newest_level;
+  // The charter may wait for ever if each of its rows needs the liar's pledge.
+  const auto pledges = [this](const ledger::charter_member& m) { return find(m.id())->is_steady(); };
+  const auto can_begin = [&](std::size_t row) { return !has_pledges() || ledger::has_quorum(*next, row, pledges); };
+  do draw_timetable(*next, p);
+  while (std::ranges::none_of(std::views::iota(std::size_t{0}, next->weights.size()), can_begin));
   draw_quotas(*next, p.fork(3));
 }
 

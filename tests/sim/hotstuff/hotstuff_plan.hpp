@@ -26,13 +26,17 @@ struct member_plan {
   [[nodiscard]] const std::string& prefix() const { return listed.prefixes.front(); }
 };
 
+/// Draws the rows and their period.
+void draw_timetable(ledger::charter& c, prng& p);
+
 /// The members and charters of a run with HotStuff.
 struct hotstuff_plan {
-  hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes, bool is_newest);
+  hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes, bool names_batches);
 
   [[nodiscard]] const member_plan& on(node_id machine) const { return members[machine.value() - 1]; }
   [[nodiscard]] const ledger::charter& last() const { return next ? *next : first; }
   [[nodiscard]] bool has_quotas() const;
+  [[nodiscard]] bool has_pledges() const { return last().level >= ledger::pledge_level; }
   /// The machine of the correct member that this client belongs to. Sessions and leases work only there.
   [[nodiscard]] node_id member_for(std::uint64_t client) const;
   [[nodiscard]] std::chrono::milliseconds draw_calendar(prng& p) const;
@@ -45,6 +49,8 @@ struct hotstuff_plan {
   ledger::charter first;
   std::optional<ledger::charter> next;
   bool signs_really = false;
+  bool asks_receipts = false;
+  bool loses_members = false; ///< in the last phase (attrition.hpp)
   hotstuff::millis timeout{};
   std::chrono::milliseconds calendar{}; ///< the earliest calendar, at the start
   std::chrono::milliseconds skew{};     ///< every calendar is at most this far ahead of that one

@@ -70,6 +70,10 @@ void liar::say_aside(node_id to, node::side_message m) {
   if (const auto* piece = std::get_if<node::snapshot_piece>(&m); piece && snapshots_.replaces(piece->of.height)) return;
   if (auto* clock = std::get_if<node::clock_message>(&m); clock != nullptr && context_.tells(lie::false_state))
     clock->calendar_ms = context_.random.next() >> context_.random.below(64);
+  if (auto* share = std::get_if<node::receipt_share>(&m); share != nullptr && context_.tells(lie::false_state))
+    ++(context_.random.coin() ? share->ticket : share->given.unix_ms);
+  if (auto* pledge = std::get_if<node::pledge_message>(&m); pledge != nullptr && context_.tells(lie::false_annex))
+    ++pledge->given.clock_ms;
   if (auto* report = std::get_if<node::member_report>(&m)) {
     if (context_.tells(lie::false_snapshot)) snapshots_.falsify(*report);
     if (context_.tells(lie::false_state))

@@ -27,11 +27,12 @@ enum class lie : std::uint8_t {
   garbage,
   withhold_batches, ///< some members get none of its batches
   false_receipt,
+  false_annex, ///< pledges, endorsements, and requests for epochs and signatures
 };
-inline constexpr std::array<std::string_view, 15> lie_names{
+inline constexpr std::array<std::string_view, 16> lie_names{
     "equivocate",        "censor",           "withhold",       "replay",      "false-clock",    "foreign-origin",
     "forbidden-command", "trespass",         "false-snapshot", "false-state", "false-greeting", "raft-message",
-    "garbage",           "withhold-batches", "false-receipt"};
+    "garbage",           "withhold-batches", "false-receipt",  "false-annex"};
 
 /// No put with this value may take effect.
 inline constexpr std::string_view forged_value = "forged";

@@ -93,6 +93,7 @@ constexpr call_of_api all_calls[]{
      by_content, "AuthRoleRevokePermission"},
     {method::health_check, "/grpc.health.v1.Health/Check", "", serve_health, action::see_health, "HealthCheck"},
     {method::health_watch, "/grpc.health.v1.Health/Watch", "", serve_health, action::see_health, "HealthCheck"},
+    {method::receipt, "/quorumdpb.Receipts/Receipt", "receipt", serve_receipt, action::see_cluster, "Receipt"},
     {method::lock, "/v3lockpb.Lock/Lock", "lock/lock", serve_lock, by_content, "Lock"},
     {method::unlock, "/v3lockpb.Lock/Unlock", "lock/unlock", serve_lock, by_content, "Unlock"},
     {method::campaign, "/v3electionpb.Election/Campaign", "election/campaign", serve_election, by_content, "Campaign"},

@@ -56,6 +56,7 @@ enum class method : std::uint8_t {
   role_grant_permission,
   role_revoke_permission,
   health_check,
+  receipt,
   lock,
   unlock,
   campaign,

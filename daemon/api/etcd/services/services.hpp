@@ -47,6 +47,9 @@ void serve_lock(const call_request& r);
 /// etcd's Election service.
 void serve_election(const call_request& r);
 
+/// quorumd's own call for receipts.
+void serve_receipt(const call_request& r);
+
 /// gRPC's Health service.
 void serve_health(const call_request& r);
 

@@ -35,6 +35,7 @@ command_spec alarm_command();
 command_spec hash_command();
 command_spec member_command();
 command_spec charter_command();
+command_spec receipt_command();
 command_spec invite_command();
 command_spec leader_command();
 command_spec keyspace_command();
@@ -74,7 +75,8 @@ std::span<const command_spec> all_commands() {
                              snapshot_command(), archive_command(), inspect_command(), recover_command()});
     add("The cluster", {status_command(), health_command(), member_command(), charter_command(), leader_command(),
                         keyspace_command(), link_command(), settings_command(), alarm_command(), hash_command()});
-    add("Security", {cert_command(), invite_command(), user_command(), role_command(), auth_command()});
+    add("Security",
+        {cert_command(), invite_command(), user_command(), role_command(), auth_command(), receipt_command()});
     add("Measure", {top_command(), clients_command(), du_command(), console_command(), latency_command(),
                     timing_command(), profile_command(), bench_command()});
     add("This program", {help_command(), completion_command(), version_command()});

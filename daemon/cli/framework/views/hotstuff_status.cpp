@@ -51,7 +51,7 @@ std::vector<std::string> hotstuff_lines(const client::hotstuff_report& h) {
   for (const auto& [hash, by] : approvals)
     lines.push_back("charter " + std::to_string(h.serial + 1) + " (" + escaped_text(hash.substr(0, hash_digits_shown)) +
                     ") is approved by " + listed(by.first) + ": weight " + std::to_string(by.second) +
-                    (3 * by.second > 2 * h.total() ? ". It takes effect once its members have reported their clocks"
+                    (3 * by.second > 2 * h.total() ? ". It takes effect once a quorum of its weights can vote"
                                                    : ", and it needs " + quorum));
   return lines;
 }
@@ -61,7 +61,8 @@ void append_hotstuff(json_writer& w, const client::hotstuff_report& h) {
   w.number("serial", h.serial).text("charter", h.charter).number("timeout_ms", h.timeout_ms);
   w.number("next_row_ms", h.next_row_ms).number("total_weight", h.total());
   w.number("tolerated_weight", h.tolerated()).number("faulty_weight", h.faulty()).text("waits", h.waits);
-  w.number("stalled_ms", h.stalled_ms);
+  w.number("stalled_ms", h.stalled_ms).number("next_total_weight", h.next_total);
+  w.number("next_tolerated_weight", h.next_tolerated()).number("next_faulty_weight", h.next_faulty());
   w.number("level", std::uint64_t{h.level});
   if (h.counts_usage) w.number("unowned_bytes", h.unowned_bytes);
   w.key("members").begin_array();
@@ -69,6 +70,7 @@ void append_hotstuff(json_writer& w, const client::hotstuff_report& h) {
     w.begin_object().text("name", s.name).number("weight", std::uint64_t{s.weight}).boolean("connected", s.connected);
     if (h.counts_usage) w.number("used_bytes", s.used_bytes).number("quota_bytes", s.quota_bytes);
     w.text("state", s.connected ? health::name_of(s.state) : "unreachable").boolean("faulty", s.is_faulty());
+    w.number("next_weight", std::uint64_t{s.next_weight}).boolean("awaited", s.is_awaited);
     w.boolean("accused", s.accused).number("refused", s.refused).text("approves", s.approves).end_object();
   }
   w.end_array().end_object();

@@ -8,6 +8,8 @@
 
 namespace quorumd::node {
 
+struct reply_to;
+
 /// A follower passes a request on to the leader, or refuses it and names the leader.
 enum class at_follower : std::uint8_t { forward, refuse };
 
@@ -45,7 +47,7 @@ class keyspace_service {
   virtual void ship_log(const client::log_request& r, log_receiver done) = 0;
 };
 
-/// Changes the members of a HotStuff cluster.
+/// Changes the members of a HotStuff cluster, and collects their signatures.
 class charter_service {
  public:
   virtual ~charter_service() = default;
@@ -53,6 +55,9 @@ class charter_service {
   /// Tells the charter in force, after an approval if the request has one.
   virtual void ask_charter(const client::charter_request& r, const credentials_ref& by, coro::time_point deadline,
                            charter_receiver done) = 0;
+  /// The command is valid. `asker` only tells who asks, and whether it still waits.
+  virtual void ask_receipt(const client::receipt_request& r, const reply_to& asker, coro::time_point deadline,
+                           receipt_receiver done) = 0;
 };
 
 /// The services that the clients of a keyspace may ask; the others are null. `default` has the first two with Raft,

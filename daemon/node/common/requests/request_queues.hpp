@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 namespace quorumd::node {
@@ -31,17 +32,18 @@ class request_queue {
 
 /// The places where requests wait, in the order in which their requests are given up.
 enum class waits_for : std::uint8_t {
-  commit,   ///< proposed, and not applied yet
-  leader,   ///< forwarded
-  keyspace, ///< the hash of a password, the index or the turn of a read, or a change of a lease
-  proposal, ///< a leader, or its turn to be proposed
+  commit,     ///< proposed, and not applied yet
+  leader,     ///< forwarded
+  keyspace,   ///< the hash of a password, the index or the turn of a read, or a change of a lease
+  proposal,   ///< a leader, or its turn to be proposed
+  signatures, ///< the other members' signatures for its receipt; only HotStuff has this place
 };
 
 /// Lists every place where requests of a group wait, so that deadlines, refusals and the shutdown reach each request.
 /// Belongs to the group's loop.
 class request_queues {
  public:
-  /// Every place gets its queue before the first turn.
+  /// Every place that the ordering has gets its queue before the first turn.
   void set(waits_for place, request_queue& q) { all_[static_cast<std::size_t>(place)] = &q; }
   [[nodiscard]] request_queue& operator[](waits_for place) const { return *all_[static_cast<std::size_t>(place)]; }
 
@@ -50,26 +52,30 @@ class request_queues {
   /// From when on the queues need periodic work: from the first deadline, or the first `at_latest`, since they were
   /// empty. Never, while they are empty.
   [[nodiscard]] coro::time_point needs_ticks_from(coro::time_point at_latest) {
-    const bool any_waits = std::ranges::any_of(all_, [](const request_queue* q) { return q->size() != 0; });
+    const bool any_waits = std::ranges::any_of(present(), [](const request_queue* q) { return q->size() != 0; });
     ticks_from_ = any_waits ? std::min(ticks_from_, at_latest) : coro::time_point::max();
     return ticks_from_;
   }
   /// Whether a node that stops has no request left to finish.
   [[nodiscard]] bool finished() const {
-    return std::all_of(all_.begin(), all_.end(), [](const request_queue* q) { return q->finishing() == 0; });
+    return std::ranges::all_of(present(), [](const request_queue* q) { return q->finishing() == 0; });
   }
   void expire(coro::time_point now) {
-    for (request_queue* q : all_) q->expire(now);
+    for (request_queue* q : present()) q->expire(now);
   }
   void refuse(wire::request_errc why, std::string_view detail) {
-    for (request_queue* q : all_) q->refuse(why, detail);
+    for (request_queue* q : present()) q->refuse(why, detail);
   }
   void end() {
-    for (request_queue* q : all_) q->end();
+    for (request_queue* q : present()) q->end();
   }
 
  private:
-  std::array<request_queue*, static_cast<std::size_t>(waits_for::proposal) + 1> all_{};
+  [[nodiscard]] std::span<request_queue* const> present() const {
+    return std::span(all_).first(all_.size() - (all_.back() == nullptr ? 1 : 0));
+  }
+
+  std::array<request_queue*, static_cast<std::size_t>(waits_for::signatures) + 1> all_{};
   coro::time_point ticks_from_ = coro::time_point::max();
 };
 

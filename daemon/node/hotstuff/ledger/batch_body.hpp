@@ -16,7 +16,7 @@ inline constexpr std::size_t batch_commands_max = 8192;
 
 /// The content of a batch. The views point into its bytes.
 struct batch_body {
-  std::span<const std::byte> approval;              ///< the encoded charter that the origin approves; empty: none
+  std::span<const std::byte> approval;              ///< the encoded charter that the origin approves, or an annex
   std::vector<std::span<const std::byte>> commands; ///< kv::encode_command(), each 8-byte aligned
 };
 

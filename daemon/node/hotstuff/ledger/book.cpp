@@ -1,6 +1,7 @@
 #include "daemon/node/hotstuff/ledger/book.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/node/hotstuff/ledger/succession.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -58,18 +59,21 @@ book::outcome book::take(const hotstuff::block& b) {
   // The votes in a block are not counted, so that the size does not depend on an encoding.
   unsaved_bytes_ += block_overhead;
   for (const hotstuff::batch_ref& each : b.batches) unsaved_bytes_ += each->body.size();
+  ending why = ending::none;
   if (!out.counted.empty()) {
     out.set_back = follow_clocks() || out.set_back;
     out.unknown_charter = !tally_approvals();
-    const std::uint64_t slot = charter_->slot_at(time_ms_);
-    out.new_charter = successor_ && is_ready(*successor_->next, successor_->since_ms + 1);
-    out.ends_epoch = out.new_charter || (slot > slot_ && is_ready(*charter_, slot * charter_->period_ms));
+    note_due_change();
+    why = takes_pledges() ? end_by_annexes(out.counted) : end_by_clocks();
   }
+  out.ends_epoch = why != ending::none;
+  out.new_charter = why == ending::charter;
   out.snapshot_due = out.new_charter || unsaved_bytes_ >= charter_->snapshot_every_bytes;
   if (out.snapshot_due) unsaved_bytes_ = 0;
   if (out.ends_epoch) {
-    begin_epoch(out.new_charter ? successor_->next : charter_, b);
+    begin_epoch(why, b);
     out.unknown_charter = out.unknown_charter || !tally_approvals(); // the new weights may decide otherwise
+    note_due_change();
   }
   return out;
 }
@@ -108,6 +112,7 @@ bool book::follow_clocks() {
     return false;
   }
   time_ms_ = reported_ms;
+  handover_.set_back(time_ms_);
   // The epoch keeps its weights, so its period goes back by whole turns of the timetable.
   const std::uint64_t rows = charter_->weights.size();
   const std::uint64_t ahead = slot_ - std::min(slot_, charter_->slot_at(time_ms_));
@@ -118,27 +123,101 @@ bool book::follow_clocks() {
 /// False if a quorum approves an unreadable charter.
 bool book::tally_approvals() {
   const std::optional<successor> before = std::exchange(successor_, std::nullopt);
-  for (const auto& [id, a] : approvals_) {
+  const auto has_quorum = [this](const auto& each) {
     hotstuff::seat_set agree;
     for (std::size_t at = 0; at < at_.members.seats.size(); ++at)
-      agree[at] = approval_of(at_.members.seats[at].id) == a.id;
-    if (!at_.members.is_quorum(agree)) continue;
-    if (before && before->id == a.id) {
-      successor_ = before;
-      successor_->since_ms = std::min(before->since_ms, time_by_clocks());
-    } else if (std::optional<charter> next = decode_charter(a.encoded)) {
-      successor_ = {std::make_shared<const charter>(std::move(*next)), a.id, time_by_clocks()};
-    }
-    return successor_.has_value();
+      agree[at] = approval_of(at_.members.seats[at].id) == each.second.id;
+    return at_.members.is_quorum(agree);
+  };
+  const auto approved = std::ranges::find_if(approvals_, has_quorum);
+  const bool is_approved = approved != approvals_.end();
+  if (is_approved && before && before->id == approved->second.id) {
+    successor_ = before;
+    successor_->since_ms = std::min(before->since_ms, time_by_clocks());
+    return true;
   }
-  return true;
+  if (std::optional<charter> next = is_approved ? decode_charter(approved->second.encoded) : std::nullopt)
+    successor_ = {std::make_shared<const charter>(std::move(*next)), approved->second.id, time_by_clocks()};
+  if (before || successor_) {
+    lineage_.drop_endorsements();
+    handover_.await_pledges({});
+  }
+  return !is_approved || successor_;
 }
 
-/// An epoch whose quorum is away could never end. So the next weights must show that they are there.
-bool book::is_ready(const charter& c, std::uint64_t moment_ms) const {
-  const hotstuff::committee next{.epoch = {},
-                                 .seats = c.seats_in(c.slot_at(&c == charter_.get() ? time_ms_ : time_by_clocks()))};
-  return next.is_quorum(reached(next.seats, moment_ms));
+hotstuff::committee book::committee_of(const charter& c) const {
+  return {.epoch = {}, .seats = c.seats_in(c.slot_at(&c == charter_.get() ? time_ms_ : time_by_clocks()))};
+}
+
+/// Below pledge_level, a clock counts although its member may have failed since.
+book::ending book::end_by_clocks() const {
+  const auto is_ready = [this](const charter& c, std::uint64_t moment_ms) {
+    const hotstuff::committee next = committee_of(c);
+    return next.is_quorum(reached(next.seats, moment_ms));
+  };
+  if (successor_ && is_ready(*successor_->next, successor_->since_ms + 1)) return ending::charter;
+  const bool turns = is_row_due() && is_ready(*charter_, charter_->slot_at(time_ms_) * charter_->period_ms);
+  return turns ? ending::row : ending::none;
+}
+
+bool book::takes_pledges() const {
+  return charter_->level >= pledge_level || (successor_ && successor_->next->level >= pledge_level);
+}
+
+void book::note_due_change() {
+  const bool is_due = takes_pledges() && (successor_ || is_row_due());
+  if (is_due != bool(handover_.due_since())) handover_.await_pledges(is_due ? height() : hotstuff::block_height());
+}
+
+bool book::is_signed(const pledge& p, hotstuff::block_height since) const {
+  const charter_member* const m = charter_->find(p.member);
+  return m != nullptr && tools_->verify(m->key, pledge_text(chain_, since, p), p.value);
+}
+
+bool book::is_recent(std::uint64_t pledge_clock_ms) const {
+  const std::uint64_t now_ms = time_by_clocks();
+  return pledge_clock_ms >= now_ms - std::min(now_ms, handover::pledge_age_ms_max);
+}
+
+book::ending book::end_with(std::span<const pledge> all) const {
+  const auto can_vote = [&](const charter& c) {
+    const hotstuff::committee next = committee_of(c);
+    // By the keys, because a new key may have the id of an old one.
+    const auto is_next_quorum = [&](hotstuff::seat_set some) {
+      std::uint64_t weight = 0;
+      for (const hotstuff::seat& s : next.seats)
+        if (holder_of(*charter_, s.key) != nullptr && some[*at_.members.seat_of(s.id)]) weight += s.weight;
+      return next.is_quorum(weight);
+    };
+    hotstuff::seat_set able;
+    for (const pledge& p : all)
+      if (const auto seat = at_.members.seat_of(p.member); seat && is_next_quorum(p.reached)) able.set(*seat);
+    return is_next_quorum(able);
+  };
+  if (successor_ && lineage_.is_endorsed(*charter_) && can_vote(*successor_->next)) return ending::charter;
+  return is_row_due() && can_vote(*charter_) ? ending::row : ending::none;
+}
+
+book::ending book::end_by_annexes(std::span<const hotstuff::batch_ref> counted) {
+  const lonely_timeout here{at_.members.epoch, at_.root.at.view};
+  ending why = ending::none;
+  for (const hotstuff::batch_ref& b : counted) {
+    annex a = annex_in(b->body);
+    if (a.endorsement && successor_) lineage_.endorse(*tools_, *charter_, successor_->id, b->origin, *a.endorsement);
+    const auto seat = at_.members.seat_of(b->origin);
+    if (a.rejoins == here && charter_->level >= pledge_level && seat && at_.members.seats[*seat].weight != 0)
+      handover_.ask_rejoin(here.view);
+    if (why != ending::none || !a.pledged_for || a.pledged_for != handover_.due_since()) continue;
+    std::erase_if(a.pledges, [&](const pledge& p) { return !is_recent(p.clock_ms) || !is_signed(p, a.pledged_for); });
+    why = end_with(a.pledges);
+  }
+  return why == ending::none && time_ms_ >= handover_.rejoin_due_ms(here.view).value_or(UINT64_MAX) ? ending::rejoin
+                                                                                                    : why;
+}
+
+std::optional<digest> book::needs_endorsement_of(node_id id) const {
+  const bool is_needed = successor_ && takes_pledges() && lineage_.needs_endorsement_of(*charter_, id);
+  return is_needed ? std::optional(successor_->id) : std::nullopt;
 }
 
 /// The first of several views in a row counts as the newest, because its leader may have spoiled the others.
@@ -153,15 +232,25 @@ void book::note_deposed(hotstuff::view_number now) {
   deposed_.resize(std::min(deposed_.size(), most));
 }
 
-void book::begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& last) {
+void book::begin_epoch(ending why, const hotstuff::block& last) {
+  handover_.ask_rejoin({});
+  at_.root.at = {};
+  if (why == ending::rejoin) {
+    handover_.rejoined(time_ms_);
+    at_.members.first_leader = at_.members.leader_seat(last.at.view);
+    at_.members.epoch = at_.members.epoch.next();
+    at_.members.begins_after = last.id;
+    return;
+  }
+  handover_.await_pledges({});
   const std::size_t next_leader = at_.members.leader_seat(last.at.view) + 1;
-  if (c != charter_) {
-    QUORUMD_INVARIANT(c->serial == charter_->serial + 1, "charters come into force in the order of their serials");
+  if (why == ending::charter) {
+    QUORUMD_INVARIANT(successor_->next->serial == charter_->serial + 1, "charters come in the order of their serials");
+    if (takes_pledges()) lineage_.retire(*charter_);
+    charter_ = std::exchange(successor_, std::nullopt)->next;
     approvals_.clear();
-    successor_.reset();
     time_ms_ = time_by_clocks(); // a liar and one wrong clock may have moved it
   }
-  charter_ = std::move(c);
   slot_ = charter_->slot_at(time_ms_);
   at_.members = {at_.members.epoch.next(), last.id, charter_->seats_in(slot_), next_leader % charter_->members.size(),
                  charter_->level >= quota_level};
@@ -169,13 +258,21 @@ void book::begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& 
   for (std::size_t left = deposed_.size(); left != 0 && std::ranges::count(deposed_, at_.members.leader_of(first)) != 0;
        --left)
     at_.members.first_leader = at_.members.leader_seat(first.next());
-  at_.root.at = {};
   for (auto& [id, o] : origins_)
     if (charter_->find(id) == nullptr) o.clock_ms = 0;
 }
 
 std::optional<std::uint64_t> book::needs_clock_at(node_id id) const {
   const std::uint64_t latest = clock_of(id);
+  std::uint64_t due_ms = next_change_after(latest).value_or(UINT64_MAX);
+  if (const auto for_rejoin = handover_.rejoin_due_ms(at_.root.at.view); for_rejoin > latest)
+    due_ms = std::min(due_ms, *for_rejoin);
+  // Otherwise old pledges would stay recent in an idle cluster.
+  if (handover_.due_since()) due_ms = std::min(due_ms, latest + handover::pledge_age_ms_max / 3);
+  return due_ms == UINT64_MAX ? std::nullopt : std::optional(due_ms);
+}
+
+std::optional<std::uint64_t> book::next_change_after(std::uint64_t latest) const {
   if (successor_ && latest <= successor_->since_ms) return successor_->since_ms + 1;
   std::optional<std::uint64_t> due_ms;
   if (charter_->period_ms != 0) due_ms = (std::max(slot_, charter_->slot_at(latest)) + 1) * charter_->period_ms;
@@ -186,14 +283,19 @@ std::optional<std::uint64_t> book::needs_clock_at(node_id id) const {
 }
 
 std::optional<book::delay> book::delayed() const {
-  const std::uint64_t slot = charter_->slot_at(time_ms_);
-  if (!successor_ && slot <= slot_) return std::nullopt;
-  const charter& next = successor_ ? *successor_->next : *charter_;
-  const std::uint64_t moment_ms = successor_ ? successor_->since_ms + 1 : slot * next.period_ms;
+  if (!successor_ && !is_row_due()) return std::nullopt;
+  const std::uint64_t moment_ms =
+      successor_ ? successor_->since_ms + 1 : charter_->slot_at(time_ms_) * charter_->period_ms;
   delay d{.of_charter = successor_.has_value(), .silent = {}};
-  for (const hotstuff::seat& s : next.seats_in(next.slot_at(successor_ ? time_by_clocks() : time_ms_)))
-    if (s.weight != 0 && clock_of(s.id) < moment_ms) d.silent.push_back(s.id);
+  for (const hotstuff::seat& s : next_seats())
+    if (s.weight != 0 && (takes_pledges() || clock_of(s.id) < moment_ms)) d.silent.push_back(s.id);
   return d;
+}
+
+std::vector<hotstuff::seat> book::next_seats() const {
+  if (successor_) return committee_of(*successor_->next).seats;
+  if (charter_->period_ms == 0) return {};
+  return charter_->seats_in(std::max(charter_->slot_at(time_ms_), slot_ + 1));
 }
 
 void book::write(hotstuff::byte_writer& to) const {
@@ -205,9 +307,11 @@ void book::write(hotstuff::byte_writer& to) const {
   for (const auto& [id, o] : origins_) to.put(id, o.head.sequence, o.head.id, o.clock_ms);
   to.count(approvals_.size());
   for (const auto& [id, a] : approvals_) to.put(id, std::span(a.encoded));
-  if (charter_->level < quota_level) return;
-  to.count(deposed_.size());
+  if (charter_->level >= quota_level) to.count(deposed_.size());
   for (const node_id id : deposed_) to.put(id);
+  if (!takes_pledges()) return;
+  handover_.write(to);
+  lineage_.write(to);
 }
 
 std::optional<book> book::read(const hotstuff::crypto& tools, hotstuff::byte_reader& from) {
@@ -235,7 +339,10 @@ std::optional<book> book::read(const hotstuff::crypto& tools, hotstuff::byte_rea
   for (node_id& id : b.deposed_) from.get(id);
   if (!from.good() || !b.tally_approvals()) return std::nullopt;
   if (b.successor_) b.successor_->since_ms = since_ms;
-  return b;
+  if (!b.takes_pledges()) return b;
+  b.handover_ = handover::read(from);
+  b.lineage_ = lineage::read(from);
+  return from.good() ? std::optional(std::move(b)) : std::nullopt;
 }
 
 } // namespace quorumd::ledger

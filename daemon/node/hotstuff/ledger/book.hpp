@@ -2,12 +2,16 @@
 
 #include "consensus/hotstuff/byte_cursor.hpp"
 #include "consensus/hotstuff/chain_state.hpp"
+#include "daemon/node/hotstuff/ledger/annex.hpp"
 #include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/node/hotstuff/ledger/handover.hpp"
+#include "daemon/node/hotstuff/ledger/lineage.hpp"
 
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace quorumd::ledger {
@@ -30,8 +34,10 @@ class book {
   };
   /// A change of the weights that is due, and waits for members.
   struct delay {
-    bool of_charter = false;     ///< or of the timetable's row
-    std::vector<node_id> silent; ///< their clocks have not reached its moment
+    bool of_charter = false; ///< or of the timetable's row
+    /// Their clocks have not reached its moment. With pledges these are all its voters, because the book sees a pledge
+    /// only when the change takes effect.
+    std::vector<node_id> silent;
   };
 
   /// The state before the first block. A cluster that begins with a backup has it in a snapshot of height 1.
@@ -61,6 +67,21 @@ class book {
   [[nodiscard]] std::optional<std::uint64_t> needs_clock_at(node_id id) const;
   [[nodiscard]] std::optional<digest> approval_of(node_id id) const;
   [[nodiscard]] std::optional<delay> delayed() const;
+  /// The seats of the charter that a quorum approves, or else of the timetable's next row. Empty: there is neither.
+  [[nodiscard]] std::vector<hotstuff::seat> next_seats() const;
+
+  /// Whether the rules of pledge_level apply. They do once a quorum approves that level, because earlier versions stop
+  /// there.
+  [[nodiscard]] bool takes_pledges() const;
+  [[nodiscard]] const handover& epoch_end() const { return handover_; }
+  /// Whether a member of the charter in force has signed the pledge, for the change of that block.
+  [[nodiscard]] bool is_signed(const pledge& p, hotstuff::block_height since) const;
+  [[nodiscard]] bool is_recent(std::uint64_t pledge_clock_ms) const;
+  /// Whether these pledges would end the epoch, if they are valid.
+  [[nodiscard]] bool are_enough(std::span<const pledge> all) const { return end_with(all) != ending::none; }
+  [[nodiscard]] const lineage& former_charters() const { return lineage_; }
+  /// The hash of the charter that the member should endorse.
+  [[nodiscard]] std::optional<digest> needs_endorsement_of(node_id id) const;
 
  private:
   struct origin {
@@ -78,6 +99,9 @@ class book {
     std::uint64_t since_ms = 0;
   };
 
+  /// Why a block ends its epoch.
+  enum class ending : std::uint8_t { none, charter, row, rejoin };
+
   explicit book(const hotstuff::crypto& tools)
       : tools_(&tools) {}
   void count(const hotstuff::batch& b);
@@ -86,9 +110,16 @@ class book {
   [[nodiscard]] bool is_setback(std::uint64_t from_ms, std::uint64_t to_ms) const;
   [[nodiscard]] bool tally_approvals();
   [[nodiscard]] hotstuff::seat_set reached(const std::vector<hotstuff::seat>& seats, std::uint64_t moment_ms) const;
-  [[nodiscard]] bool is_ready(const charter& c, std::uint64_t moment_ms) const;
+  [[nodiscard]] bool is_row_due() const { return charter_->slot_at(time_ms_) > slot_; }
+  [[nodiscard]] std::optional<std::uint64_t> next_change_after(std::uint64_t latest) const;
+  /// The committee of that charter, if its epoch began now.
+  [[nodiscard]] hotstuff::committee committee_of(const charter& c) const;
+  [[nodiscard]] ending end_by_clocks() const;
+  [[nodiscard]] ending end_with(std::span<const pledge> all) const;
+  [[nodiscard]] ending end_by_annexes(std::span<const hotstuff::batch_ref> counted);
+  void note_due_change();
   void note_deposed(hotstuff::view_number now);
-  void begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& last);
+  void begin_epoch(ending why, const hotstuff::block& last);
 
   const hotstuff::crypto* tools_;
   std::shared_ptr<const charter> charter_;
@@ -103,6 +134,9 @@ class book {
   std::optional<successor> successor_;
   /// The latest leaders whose views have failed, newest first: fewer than a third of the members. They begin no epoch.
   std::vector<node_id> deposed_;
+  // Empty unless takes_pledges():
+  handover handover_;
+  lineage lineage_;
 };
 
 } // namespace quorumd::ledger

@@ -72,6 +72,12 @@ std::vector<hotstuff::seat> charter::seats_in(std::uint64_t slot) const {
   return seats;
 }
 
+std::optional<std::size_t> charter::row_with_correct(hotstuff::seat_set some) const {
+  for (std::size_t row = 0; row < weights.size(); ++row)
+    if (hotstuff::committee{.epoch = {}, .seats = seats_in(row)}.has_correct(some)) return row;
+  return std::nullopt;
+}
+
 std::string objection_to(const charter& c) {
   if (!is_word(c.name, name_bytes_max)) return "the cluster needs a name";
   if (c.serial == 0 || c.serial > number_max) return "serial numbers start at 1";
@@ -133,7 +139,7 @@ std::uint64_t serial_in(std::span<const std::byte> encoded) {
   return hotstuff::byte_reader(encoded).next<std::uint64_t>();
 }
 
-digest chain_of(const hotstuff::crypto& tools, const charter& c) {
+digest chain_of(const hotstuff::verifier& tools, const charter& c) {
   return c.serial == 1 ? tools.hash(encode(c)) : c.first;
 }
 

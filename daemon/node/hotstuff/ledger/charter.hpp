@@ -26,7 +26,9 @@ inline constexpr std::uint64_t snapshot_bytes_least = std::uint64_t{16} * 1024;
 inline constexpr std::uint16_t first_level = 8;
 /// From this level on, blocks name their batches, and members have quotas.
 inline constexpr std::uint16_t quota_level = 9;
-inline constexpr std::uint16_t newest_level = quota_level;
+/// From this level on, an epoch ends only with pledges, members sign each new charter, and clients get receipts.
+inline constexpr std::uint16_t pledge_level = 10;
+inline constexpr std::uint16_t newest_level = pledge_level;
 /// The store's own level, under every charter.
 inline constexpr std::uint16_t store_level = kv::link_level;
 
@@ -59,6 +61,8 @@ struct charter {
   /// The number of whole periods since 1970. The rows take turns by it.
   [[nodiscard]] std::uint64_t slot_at(std::uint64_t unix_ms) const { return period_ms == 0 ? 0 : unix_ms / period_ms; }
   [[nodiscard]] std::vector<hotstuff::seat> seats_in(std::uint64_t slot) const;
+  /// The first row in which these members hold more than a third of the weight. One of them is then correct.
+  [[nodiscard]] std::optional<std::size_t> row_with_correct(hotstuff::seat_set some) const;
   friend bool operator==(const charter&, const charter&) = default;
 };
 
@@ -71,6 +75,6 @@ struct charter {
 /// Reads only the serial number, which every version writes first. 0 if there is none.
 [[nodiscard]] std::uint64_t serial_in(std::span<const std::byte> encoded);
 /// The hash of the cluster's first charter. Every signature covers it.
-[[nodiscard]] digest chain_of(const hotstuff::crypto& tools, const charter& c);
+[[nodiscard]] digest chain_of(const hotstuff::verifier& tools, const charter& c);
 
 } // namespace quorumd::ledger

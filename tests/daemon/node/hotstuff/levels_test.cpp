@@ -127,7 +127,10 @@ std::uint64_t execution_hash(std::uint16_t level, std::uint16_t next_level) {
         commands.pop_back();
     now_ms += load.below(block % 100 == 0 ? 60'000 : 400);
     const bool is_ahead = block % 97 == 0 || block / 10 == 50;
-    const hotstuff::bytes body = body_of(commands, block / 30 == 20 ? ledger::encode(next) : hotstuff::bytes());
+    const ledger::book& book = member.ledger().book;
+    const bool approves = block / 30 == 20 && (!book.takes_pledges() || block % 2 == 0);
+    const hotstuff::bytes body = body_of(
+        commands, approves ? encode(next) : encode(endorsed_by(seat, book, pledges_of({seat, 1, 2}, book, now_ms))));
     all.put(member.apply(chain.block({chain.batch(seat, now_ms + (is_ahead ? 3'600'000 : 0), body)})));
     record_block(all, member);
     for (const chartered_store::outcome& o : member.outcomes()) {
@@ -145,10 +148,13 @@ std::uint64_t execution_hash(std::uint16_t level, std::uint16_t next_level) {
 } // namespace
 
 TEST_CASE("the rules of execution of each level never change") {
-  static_assert(ledger::newest_level == 9, "pin the new level, and the step to it");
+  static_assert(ledger::newest_level == 10, "pin the new level, and the step to it");
   CHECK(execution_hash(8, 8) == 17051166038334414398U);
   CHECK(execution_hash(8, 9) == 13872841398353972901U);
   CHECK(execution_hash(9, 9) == 13246495108303555406U);
+  CHECK(execution_hash(8, 10) == 15913128528206194049U);
+  CHECK(execution_hash(9, 10) == 3339073731767564789U);
+  CHECK(execution_hash(10, 10) == 14132228504181777604U);
 }
 
 TEST_CASE("the limits that the fixed workload does not reach never change") {

@@ -39,7 +39,13 @@ struct rules_rig {
     for (const std::uint64_t ms : {now_ms, now_ms + 1})
       for (std::size_t seat = 1; seat < 4; ++seat)
         member.apply(chain.block({chain.batch(seat, ms, body_of({}, ledger::encode(next)))}));
+    for (std::size_t seat = 1; seat < 4 && member.ledger().book.delayed(); ++seat) pledge(seat);
     REQUIRE(*member.ledger().book.in_force() == next);
+  }
+  void pledge(std::size_t seat, const std::vector<hotstuff::bytes>& commands = {}) {
+    const ledger::book& book = member.ledger().book;
+    const hotstuff::bytes annex = ledger::encode(endorsed_by(seat, book, pledges_of({1, 2, 3}, book, now_ms)));
+    member.apply(chain.block({chain.batch(seat, now_ms, body_of(commands, annex))}));
   }
   [[nodiscard]] std::uint64_t used(std::size_t seat) const { return member.ledger().used_by(toy_member(seat).id()); }
   [[nodiscard]] bool has(const std::string& key) const { return member.keys().contains(key); }
@@ -316,8 +322,9 @@ TEST_CASE("a new charter's rights and settings hold from the block after the one
   next.settings.keep_revisions = 7;
   for (std::size_t seat = 1; seat < 4; ++seat)
     r.member.apply(r.chain.block({r.chain.batch(seat, 0, body_of({}, ledger::encode(next)))}));
-  r.pass_time_to(1);
-  CHECK(r.send(a, kv::put{.key = "a/1"}).is_good());
+  r.pledge(2);
+  r.pledge(a, {bytes_of(kv::put{.key = "a/1"})});
+  CHECK(r.member.outcomes().at(0).is_good());
   CHECK(r.member.store().settings()->keep_revisions == 7);
   CHECK(r.send(a, kv::put{.key = "a/1"}).refusal == wire::request_errc::denied);
   CHECK(r.send(a, kv::put{.key = "new/1"}).is_good());
@@ -370,7 +377,7 @@ TEST_CASE("a snapshot follows a member's state only if its block, epoch, seats a
   rules_rig later(rotating);
   later.pass_time_to(2000);
   CHECK(progress_of(later).precedes(s));
-  later.member.apply(later.chain.block({later.chain.batch(a, 2000)}));
+  later.pledge(a);
   REQUIRE(later.member.ledger().book.anchor().members.epoch == hotstuff::epoch_number(2));
   CHECK_FALSE(progress_of(later).precedes(s));
 }

@@ -1,1 +1,2 @@
-quorumd_test(ledger SOURCES batch_body_test.cpp book_test.cpp charter_test.cpp succession_test.cpp USES quorumd_ledger)
+quorumd_test(ledger SOURCES batch_body_test.cpp book_test.cpp charter_test.cpp handover_test.cpp succession_test.cpp
+  USES quorumd_ledger)

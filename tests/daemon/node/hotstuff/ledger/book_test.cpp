@@ -17,8 +17,15 @@ namespace {
 
 using test::toy_member;
 
+/// handover_test.cpp has the epochs of later levels.
+charter by_clocks(std::size_t members = 4) {
+  charter c = test::toy_charter(members);
+  c.level = quota_level;
+  return c;
+}
+
 struct book_rig {
-  explicit book_rig(const charter& c = test::toy_charter())
+  explicit book_rig(const charter& c = by_clocks())
       : kept(test::toy_hashes, c) {}
 
   book::outcome clock(std::size_t seat, std::uint64_t ms) { return kept.take(*chain.block({chain.batch(seat, ms)})); }
@@ -33,7 +40,7 @@ struct book_rig {
 
 /// The fifth member takes the place of the first in the second row.
 charter rotating() {
-  charter c = test::toy_charter(5);
+  charter c = by_clocks(5);
   c.weights = {{1, 1, 1, 1, 0}, {0, 1, 1, 1, 1}};
   c.period_ms = 1000;
   return c;
@@ -61,7 +68,7 @@ TEST_CASE("the log's time needs more than a third of the weight, and ignores sma
 
 TEST_CASE("from level 9 on, a deposed leader begins no epoch, also after a snapshot") {
   for (const std::uint16_t level : {first_level, quota_level}) {
-    charter c = test::toy_charter();
+    charter c = by_clocks();
     c.level = level;
     c.weights.push_back(c.weights.front());
     c.period_ms = 1000;
@@ -83,7 +90,7 @@ TEST_CASE("from level 9 on, a deposed leader begins no epoch, also after a snaps
 }
 
 TEST_CASE("exactly a third of the weight does not move the log's time") {
-  book_rig r(test::toy_charter(6));
+  book_rig r(by_clocks(6));
   r.clock(0, 500);
   r.clock(1, 500);
   CHECK(r.kept.time_ms() == 0);
@@ -135,7 +142,7 @@ TEST_CASE("a cluster that has missed rows continues with the current one") {
 
 TEST_CASE("in an idle cluster, a charter that waits for a silent member takes effect with its next row") {
   book_rig r;
-  charter next = test::successor_of(test::toy_charter());
+  charter next = test::successor_of(by_clocks());
   next.members.push_back(toy_member(4));
   next.weights = {{1, 1, 1, 1, 1}, {1, 1, 1, 1, 0}};
   next.period_ms = 1000;
@@ -152,7 +159,7 @@ TEST_CASE("in an idle cluster, a charter that waits for a silent member takes ef
 
 TEST_CASE("a charter takes effect when a quorum has approved it, and its own quorum has reported later clocks") {
   book_rig r;
-  charter next = test::successor_of(test::toy_charter());
+  charter next = test::successor_of(by_clocks());
   next.members[0] = toy_member(4);
   for (std::size_t seat = 0; seat < 3; ++seat) {
     CHECK_FALSE(r.kept.delayed().has_value());
@@ -170,7 +177,7 @@ TEST_CASE("a charter takes effect when a quorum has approved it, and its own quo
 }
 
 TEST_CASE("a liar and one wrong clock do not keep a charter out, and it sets the time back") {
-  charter first = test::toy_charter();
+  charter first = by_clocks();
   first.level = first_level;
   book_rig r(first);
   r.clock(0, 9'000'000);
@@ -204,7 +211,7 @@ TEST_CASE("the time and the rows come back with clocks that were all wrong, alth
 
 TEST_CASE("approvals add up only for the same content and the next serial number") {
   book_rig r;
-  const charter next = test::successor_of(test::toy_charter());
+  const charter next = test::successor_of(by_clocks());
   charter other = next;
   other.settings.keep_revisions = 5;
   r.approve(0, encode(next));
@@ -222,7 +229,7 @@ TEST_CASE("approvals add up only for the same content and the next serial number
 
 TEST_CASE("an unreadable charter matters only when a quorum approves it") {
   book_rig r;
-  bytes later = encode(test::successor_of(test::toy_charter()));
+  bytes later = encode(test::successor_of(by_clocks()));
   later.push_back(std::byte{1});
   CHECK_FALSE(r.approve(0, later).unknown_charter);
   CHECK_FALSE(r.approve(1, later).unknown_charter);
@@ -254,7 +261,7 @@ TEST_CASE("a book that was written and read continues like the original") {
 
 TEST_CASE("a book without an epoch, or with an approval of another charter than the next, is refused") {
   book_rig r;
-  const bytes approved = encode(test::successor_of(test::toy_charter()));
+  const bytes approved = encode(test::successor_of(by_clocks()));
   r.approve(0, approved);
   bytes saved = written(r.kept);
   const auto is_read = [&] {

@@ -59,6 +59,9 @@ class client {
   /// Returns the number of keys that were deleted.
   std::int64_t erase(range keys);
   outcome commit(transaction t);
+  /// The same in a HotStuff cluster, with a receipt. It may only read. The nonce has at most 64 bytes; without one, the
+  /// client draws one. A transaction that writes is not repeated once it may have arrived.
+  signed_outcome commit_with_receipt(transaction t, std::string nonce = {});
   /// Returns the changes from that position on, as soon as there are any. After `wait`, the list is empty. Without
   /// a majority, it fails after options::timeout, however short `wait` is. After a restore of the cluster, it fails
   /// with `compacted`.
@@ -84,6 +87,7 @@ class client {
   void begin_put(detail::call<std::int64_t> c, std::string key, std::string value, lease with);
   void begin_erase(detail::call<std::int64_t> c, range keys);
   void begin_commit(detail::call<outcome> c, transaction t);
+  void begin_commit_with_receipt(detail::call<signed_outcome> c, transaction t, std::string nonce);
   void begin_watch(detail::call<changes> c, range keys, position from, milliseconds wait);
   void begin_grant(detail::call<lease> c, std::chrono::seconds ttl);
   void begin_revoke(detail::call<std::int64_t> c, lease l);
@@ -156,6 +160,10 @@ class client {
   template <class Token>
   auto async_commit(transaction t, Token&& token) {
     return initiate(std::forward<Token>(token), &client::begin_commit, std::move(t));
+  }
+  template <class Token>
+  auto async_commit_with_receipt(transaction t, std::string nonce, Token&& token) {
+    return initiate(std::forward<Token>(token), &client::begin_commit_with_receipt, std::move(t), std::move(nonce));
   }
   /// Waits without a limit: cancel it instead.
   template <class Token>

@@ -172,6 +172,34 @@ struct outcome {
   std::vector<std::vector<key_value>> reads; ///< one for each operation that ran; empty unless it is a get
 };
 
+/// The outcome of a transaction, and the members' signatures of it.
+struct signed_outcome {
+  v1::outcome outcome;
+  std::string receipt; ///< JSON, for verify_receipt()
+};
+
+struct receipt_signer {
+  std::string name;
+  std::uint32_t weight = 0;
+  std::chrono::system_clock::time_point signed_at; ///< by its own clock
+};
+
+/// The content of a valid receipt.
+struct proof {
+  std::string cluster;
+  std::string charter_hash; ///< in hexadecimal; the members of that charter have signed
+  std::vector<receipt_signer> signers;
+  std::uint64_t total_weight = 0; ///< they hold more than a third of it
+  std::int64_t revision = 0;      ///< the store's, after the request
+  std::string origin;             ///< the member that was asked
+  std::string nonce;
+  std::string statement; ///< the request and the reply, in JSON (docs/reference/receipt-format.md)
+};
+
+/// Checks a receipt without a cluster. `charter_hash` has the 64 hexadecimal digits of the cluster's first charter, or
+/// of a later one. Fails with `invalid` unless the receipt is valid.
+[[nodiscard]] proof verify_receipt(const std::string& receipt, const std::string& charter_hash);
+
 /// A lock, or the leadership of an election. It ends with its lease.
 struct lock {
   v1::lease lease;

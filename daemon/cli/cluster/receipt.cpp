@@ -1,0 +1,105 @@
+#include "config/utf8.hpp"
+#include "consensus/types/hex.hpp"
+#include "daemon/cli/cluster/statement_text.hpp"
+#include "daemon/cli/framework/command.hpp"
+#include "daemon/receipt/verify.hpp"
+
+#include <absl/time/time.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <system_error>
+
+namespace quorumd::cli {
+namespace {
+
+/// Stops at a size that the verification refuses.
+result<std::string> read_receipt(const std::string& path) {
+  const auto close = [](std::FILE* f) { (void)std::fclose(f); };
+  const std::unique_ptr<std::FILE, decltype(close)> file(path == "-" ? stdin : std::fopen(path.c_str(), "rbe"), close);
+  std::string text;
+  for (std::array<char, 65536> piece{}; file && std::ferror(file.get()) == 0;) {
+    if (std::feof(file.get()) != 0 || text.size() > 2 * receipt::document_bytes_max) return config::to_utf8(text);
+    text.append(piece.data(), std::fread(piece.data(), 1, piece.size(), file.get()));
+  }
+  return error(config::exit_code::unavailable,
+               "cannot read " + shown(path) + ": " + std::generic_category().message(errno));
+}
+
+std::string signing_time(const receipt::signer& s) {
+  const auto ms = static_cast<std::int64_t>(std::min<std::uint64_t>(s.unix_ms, INT64_MAX));
+  return absl::FormatTime("%F %H:%M:%E3S UTC", absl::FromUnixMillis(ms), absl::UTCTimeZone());
+}
+
+std::uint64_t signed_weight(const receipt::proof& p) {
+  std::uint64_t sum = 0;
+  for (const receipt::signer& s : p.signers) sum += s.weight;
+  return sum;
+}
+
+std::string proof_text(const receipt::proof& p) {
+  std::string out = "valid: members with a weight of " + std::to_string(signed_weight(p)) + " in " +
+                    std::to_string(p.total_weight) + " have signed this\n";
+  out += "cluster: " + p.charter.name + ", charter " + std::to_string(p.charter.serial) + " (" +
+         hex_of_bytes(p.charter_hash) + ")\n";
+  for (const receipt::signer& s : p.signers) out += "signed:  by " + s.name + " at " + signing_time(s) + "\n";
+  out += "asked:   at " + escaped_text(p.origin) + ", with the nonce " + in_quotes(p.nonce) + "\n";
+  return out + "state:   epoch " + std::to_string(p.epoch) + ", revision " + std::to_string(p.revision) + "\n";
+}
+
+std::string proof_json(const receipt::proof& p) {
+  json_writer w;
+  w.begin_object().text("cluster", p.charter.name).number("serial", p.charter.serial);
+  w.text("charter", hex_of_bytes(p.charter_hash)).number("weight", signed_weight(p));
+  w.number("total_weight", p.total_weight).key("signers").begin_array();
+  for (const receipt::signer& s : p.signers)
+    w.begin_object()
+        .text("name", s.name)
+        .number("weight", std::uint64_t{s.weight})
+        .number("unix_ms", s.unix_ms)
+        .end_object();
+  return w.end_array().take() + R"(,"statement":)" + p.statement + "}\n";
+}
+
+int run_receipt(const invocation& in) {
+  if (in.argument(0) != "verify") return complain(no_such_action(in.command(), in.argument(0)));
+  const auto trusted = receipt::parse_hash(in.text("charter-hash"));
+  if (!trusted)
+    return complain(usage("'receipt verify' needs --charter-hash with all 64 digits. Get them from a source that you "
+                          "trust; 'quorumd charter check' prints them"));
+  const auto document = read_receipt(in.argument(1));
+  if (!document) return complain(document.error());
+  const auto refuse = [&](const std::string& why) {
+    return complain(error(config::exit_code::absent, shown(in.argument(1)) + " is not a valid receipt: " + why));
+  };
+  const auto proved = receipt::verify(receipt::standard_verifier(), *document, trusted);
+  if (!proved) return refuse(proved.error().text);
+  if (in.has("nonce") && proved->nonce != in.text("nonce")) return refuse("it has another nonce");
+  const std::optional<std::string> said = statement_text(proved->statement);
+  if (!said) return refuse("its statement is malformed");
+  return print(in.json() ? proof_json(*proved) : proof_text(*proved) + *said);
+}
+
+} // namespace
+
+command_spec receipt_command() {
+  return {.name = "receipt",
+          .summary = "check the signed answer of a HotStuff cluster, offline",
+          .arguments = {{.name = "verify"}, {.name = "FILE"}},
+          .options = {{"charter-hash", "HASH", option_kind::text, "of the cluster's first charter, or of a later one"},
+                      {"nonce", "TEXT", option_kind::text, "refuse a receipt with another nonce"}},
+          .details =
+              "get, put, del and txn save a receipt with --receipt FILE. verify prints what it proves, who has\n"
+              "signed it, and when. It needs no cluster, and exits with 1 unless the receipt is valid. With '-'\n"
+              "as FILE, it reads standard input.",
+          .examples = {"quorumd receipt verify deed.json --charter-hash \"$HASH\""},
+          .run = run_receipt,
+          .common = {.endpoints = false, .timeout = false}};
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,40 @@
+#pragma once
+
+#include "daemon/node/hotstuff/pledge_board.hpp"
+
+#include <optional>
+#include <vector>
+
+namespace quorumd::node {
+
+/// Decides what this member's batches say about the end of the epoch (ledger/handover.hpp). Every function needs a
+/// core. Belongs to the group's loop.
+class own_annex {
+ public:
+  own_annex(const hotstuff_context& c, const core_driver& driver, const pledge_board& pledges)
+      : context_(c)
+      , driver_(driver)
+      , pledges_(pledges) {}
+
+  /// Call it after the core's output.
+  void observe();
+  /// When a batch is needed for its annex alone.
+  [[nodiscard]] coro::time_point due() const;
+  /// For the next batch.
+  [[nodiscard]] ledger::annex take();
+
+ private:
+  /// Empty unless they would end the epoch.
+  [[nodiscard]] std::vector<ledger::pledge> enough_pledges() const;
+  /// From when on this member asks for a new epoch.
+  [[nodiscard]] coro::time_point rejoins_from() const;
+
+  const hotstuff_context& context_;
+  const core_driver& driver_;
+  const pledge_board& pledges_;
+  std::optional<ledger::lonely_timeout> timed_out_;
+  coro::time_point timed_out_since_;
+  coro::time_point said_at_; ///< the last annex that was not empty
+};
+
+} // namespace quorumd::node

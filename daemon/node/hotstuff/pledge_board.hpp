@@ -1,0 +1,47 @@
+#pragma once
+
+#include "daemon/node/hotstuff/core_driver.hpp"
+#include "daemon/node/hotstuff/side_messages.hpp"
+
+#include <map>
+#include <vector>
+
+namespace quorumd::node {
+
+/// While new weights are due, tells the other members that this one can vote, and knows which of them have just said
+/// so. Pledges travel beside the batches, because large writes would delay them. Belongs to the group's loop.
+class pledge_board {
+ public:
+  pledge_board(const hotstuff_context& c, core_driver& driver, const cluster_clock& clock)
+      : context_(c)
+      , driver_(driver)
+      , clock_(clock) {}
+
+  /// Call it after the core's output, and at due().
+  void proceed();
+  [[nodiscard]] coro::time_point due() const;
+  void take(node_id from, pledge_message m);
+  void stream_lost(node_id member) { heard_.erase(member); }
+
+  /// The pledges of the last seconds for the change that is due. Only if there is a core.
+  [[nodiscard]] std::vector<ledger::pledge> fresh() const;
+
+ private:
+  struct heard_pledge {
+    pledge_message said;
+    coro::time_point at;
+  };
+
+  void pledge();
+  [[nodiscard]] bool can_vote() const;
+
+  const hotstuff_context& context_;
+  core_driver& driver_;
+  const cluster_clock& clock_;
+  std::map<node_id, heard_pledge> heard_; ///< with this member's own
+  hotstuff::block_height tried_for_;
+  coro::time_point tried_at_; ///< each pledge follows a write of the journal
+  bool awaits_disk_ = false;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,1 @@
+quorumd_test(daemon/receipt SOURCES receipt_test.cpp USES quorumd_receipt)
