@@ -401,8 +401,7 @@ class Charters(Case):
         m1, m2, m3, _, m5, m6 = c.members
         c.cuts.update({frozenset((m1, m5)), frozenset((m1, m6)), frozenset((m5, m6))})
         c.start()
-        file = c.folder / "next.yaml"
-        file.write_text(edited(m1.cli("charter", "next").stdout, rows=[{f"m{n}": int(n not in (3, 4)) for n in range(1, 7)}]))
+        file = self.draft_with_voters(c, (m1, m2, m5, m6))
         for m in (m1, m2, m3):
             m.cli("charter", "approve", file, "--timeout", "30s")
         eventually(lambda: "whose members reach each other" in m2.report()["waits"])
@@ -411,11 +410,48 @@ class Charters(Case):
         c.cuts.clear()
         eventually(lambda: m2.report()["serial"] == 2, 60)
 
+    def draft_with_voters(self, c, voters):
+        file = c.folder / "next.yaml"
+        file.write_text(edited(c.members[0].cli("charter", "next").stdout, rows=[{m.name: int(m in voters) for m in c.members}]))
+        return file
+
+    def test_an_open_stream_over_a_silent_link_does_not_reach(self):
+        c = self.started(size=6, delay_s=0, rows=[{f"m{n}": int(n < 5) for n in range(1, 7)}],
+                         settings={**SMALL, "hotstuff.timeout": "10s"})
+        m1, m2, m3, _, m5, m6 = c.members
+        file = self.draft_with_voters(c, (m1, m2, m5, m6))
+        for m in (m1, m2):
+            m.cli("charter", "approve", file)
+        m6.kill()
+        c.cuts.add(frozenset((m5, m1 if c.leader() is m2 else m2)))
+        m3.cli("charter", "approve", file)
+        eventually(lambda: m3.report()["waits"].endswith("behind: m6") or m3.report()["serial"] == 2)
+        m1.put("m1/a", "1")
+        self.assertEqual(m3.report()["serial"], 1)
+
+    def test_pledges_do_not_wait_through_an_outage_that_has_just_begun(self):
+        c = self.started(size=5, rows=[{f"m{n}": int(n < 5) for n in range(1, 6)}], settings={**SMALL, "hotstuff.timeout": "2s"})
+        m1, m2, m3, m4, m5 = c.members
+        file = self.draft_with_voters(c, (m1, m2, m4, m5))
+        m4.kill()
+        for m in (m1, m2):
+            m.cli("charter", "approve", file, "--timeout", "30s")
+        freeze(m5.process)
+        m3.cli("charter", "approve", file)
+        m1.put("m1/a", "1")
+        freeze(m3.process)
+        m5.process.send_signal(signal.SIGCONT)  # its pledge is the last one that is needed
+        time.sleep(2)
+        m5.kill()
+        time.sleep(4)  # the outage outlasts the pledge
+        m3.process.send_signal(signal.SIGCONT)
+        m1.put("m1/a", "2")
+        self.assertEqual(m1.report()["serial"], 1)
+
     def test_a_charter_waits_for_members_that_failed_after_their_approval(self):
         c = self.started(size=7)
         m1, m2, m3, m4, _, m6, m7 = c.members
-        file = c.folder / "next.yaml"
-        file.write_text(edited(m1.cli("charter", "next").stdout, rows=[{f"m{n}": int(n > 3) for n in range(1, 8)}]))
+        file = self.draft_with_voters(c, c.members[3:])
         for m in (m2, m3, m6, m7):
             m.cli("charter", "approve", file)
         m6.kill()

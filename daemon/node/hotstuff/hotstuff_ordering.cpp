@@ -32,7 +32,7 @@ hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_resources s, c
     , runner_(context_.state, std::move(from.ledger), {&batches_, &signer_})
     , driver_(context_, std::move(from.journal))
     , pledges_(context_, driver_, clock_)
-    , annex_(context_, driver_, pledges_)
+    , annex_(context_, driver_, clock_, pledges_)
     , repair_(context_, driver_, std::move(from.lost))
     , snapshots_(context_, driver_, repair_, from.snapshot)
     , cluster_(context_, driver_, writes_, receipts_, pledges_, snapshots_) {

@@ -21,12 +21,23 @@ void own_annex::observe() {
   std::optional<ledger::lonely_timeout> now;
   if (core.has_timed_out()) now = {core.members().epoch, core.view()};
   if (std::exchange(timed_out_, now) != now) timed_out_since_ = context_.now();
+  if (enough_pledges().empty())
+    enough_since_ms_.reset();
+  else
+    enough_since_ms_ = std::min(enough_since_ms_.value_or(UINT64_MAX), clock_.now_ms());
 }
 
 std::vector<ledger::pledge> own_annex::enough_pledges() const {
   if (!driver_.book().epoch_end().due_since()) return {};
   std::vector<ledger::pledge> all = pledges_.fresh();
   return driver_.book().are_enough(all) ? all : std::vector<ledger::pledge>();
+}
+
+/// During an outage, the pledges would grow old in the batch. So one without them must commit first. An earlier batch
+/// proves nothing, because the outage may have begun before the last pledge arrived.
+bool own_annex::commits() const {
+  return enough_since_ms_ && driver_.book().clock_of(context_.self()) >= *enough_since_ms_ &&
+         driver_.now() < driver_.core()->committed_at() + last_commit_within;
 }
 
 /// The others time out within a timeout if the leader has really failed.
@@ -47,10 +58,8 @@ coro::time_point own_annex::due() const {
 
 ledger::annex own_annex::take() {
   const ledger::book& book = driver_.book();
-  // During an outage, the pledges would grow old in the batch. So one without them first shows that blocks commit.
-  const bool commits = driver_.now() < driver_.core()->committed_at() + last_commit_within;
   ledger::annex a;
-  if (commits) a.pledges = enough_pledges();
+  if (commits()) a.pledges = enough_pledges();
   if (!a.pledges.empty()) a.pledged_for = book.epoch_end().due_since();
   if (const auto successor = book.needs_endorsement_of(context_.self())) {
     const hotstuff::crypto& keys = *context_.options.keys;

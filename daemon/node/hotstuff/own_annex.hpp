@@ -2,6 +2,7 @@
 
 #include "daemon/node/hotstuff/pledge_board.hpp"
 
+#include <cstdint>
 #include <optional>
 #include <vector>
 
@@ -11,9 +12,11 @@ namespace quorumd::node {
 /// core. Belongs to the group's loop.
 class own_annex {
  public:
-  own_annex(const hotstuff_context& c, const core_driver& driver, const pledge_board& pledges)
+  own_annex(const hotstuff_context& c, const core_driver& driver, const cluster_clock& clock,
+            const pledge_board& pledges)
       : context_(c)
       , driver_(driver)
+      , clock_(clock)
       , pledges_(pledges) {}
 
   /// Call it after the core's output.
@@ -26,12 +29,16 @@ class own_annex {
  private:
   /// Empty unless they would end the epoch.
   [[nodiscard]] std::vector<ledger::pledge> enough_pledges() const;
+  /// Whether a batch would commit at once, as far as this member can know.
+  [[nodiscard]] bool commits() const;
   /// From when on this member asks for a new epoch.
   [[nodiscard]] coro::time_point rejoins_from() const;
 
   const hotstuff_context& context_;
   const core_driver& driver_;
+  const cluster_clock& clock_;
   const pledge_board& pledges_;
+  std::optional<std::uint64_t> enough_since_ms_; ///< the pledges have been enough without a pause, by clock_
   std::optional<ledger::lonely_timeout> timed_out_;
   coro::time_point timed_out_since_;
   coro::time_point said_at_; ///< the last annex that was not empty

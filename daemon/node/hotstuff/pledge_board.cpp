@@ -24,6 +24,11 @@ bool pledge_board::can_vote() const {
          !context_.admitted.is_closed();
 }
 
+bool pledge_board::hears(node_id member) const {
+  const auto found = heard_.find(member);
+  return found != heard_.end() && context_.now() < found->second.at + fresh_for;
+}
+
 coro::time_point pledge_board::due() const {
   if (awaits_disk_ || !can_vote()) return coro::time_point::max();
   return tried_for_ == driver_.book().epoch_end().due_since() ? tried_at_ + pledge_every : coro::time_point();
@@ -46,7 +51,7 @@ void pledge_board::pledge() {
   const std::vector<hotstuff::seat>& seats = book.anchor().members.seats;
   hotstuff::seat_set reached;
   for (std::size_t at = 0; at < seats.size(); ++at)
-    reached[at] = seats[at].id == context_.self() || context_.lanes.is_connected(seats[at].id);
+    reached[at] = seats[at].id == context_.self() || hears(seats[at].id);
   pledge_message m{book.epoch_end().due_since(),
                    {context_.self(), clock_.now_ms(), static_cast<std::uint16_t>(reached.to_ulong())}};
   m.given.value = context_.options.keys->sign(ledger::pledge_text(book.chain(), m.since, m.given));
@@ -59,7 +64,9 @@ void pledge_board::pledge() {
 /// The sender may be a block ahead, so its pledge may be for a change that is not due here yet.
 void pledge_board::take(node_id from, pledge_message m) {
   m.given.member = from;
-  if (driver_.core() != nullptr && driver_.book().is_signed(m.given, m.since)) heard_[from] = {m, context_.now()};
+  if (driver_.core() == nullptr || !driver_.book().is_signed(m.given, m.since)) return;
+  if (!hears(from)) tried_for_ = {}; // the next pledge names one more member, so it need not wait
+  heard_[from] = {m, context_.now()};
 }
 
 /// A pledge may have waited in a socket, so its clock counts too. If clocks differ, the slowest member passes them on.
@@ -68,7 +75,7 @@ std::vector<ledger::pledge> pledge_board::fresh() const {
   const std::uint64_t earliest_ms = clock_.now_ms() - std::min<std::uint64_t>(clock_.now_ms(), fresh_for.count());
   std::vector<ledger::pledge> all;
   for (const auto& [member, h] : heard_)
-    if (h.said.since && h.said.since == book.epoch_end().due_since() && context_.now() < h.at + fresh_for &&
+    if (h.said.since && h.said.since == book.epoch_end().due_since() && hears(member) &&
         h.said.given.clock_ms >= earliest_ms && book.is_recent(h.said.given.clock_ms))
       all.push_back(h.said.given);
   return all;

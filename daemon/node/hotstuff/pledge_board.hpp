@@ -34,6 +34,8 @@ class pledge_board {
 
   void pledge();
   [[nodiscard]] bool can_vote() const;
+  /// Whether its pledges arrive. An open stream proves less, because it outlasts a silent link by two timeouts.
+  [[nodiscard]] bool hears(node_id member) const;
 
   const hotstuff_context& context_;
   core_driver& driver_;

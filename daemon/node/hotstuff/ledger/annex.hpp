@@ -27,7 +27,7 @@ struct signature_request {
 struct pledge {
   node_id member;
   std::uint64_t clock_ms = 0;
-  std::uint16_t reached = 0; ///< a hotstuff::seat_set: itself, and the members to which it has a stream
+  std::uint16_t reached = 0; ///< a hotstuff::seat_set: itself, and the members whose pledges arrive
   hotstuff::signature value{};
 
   friend bool operator==(const pledge&, const pledge&) = default;
