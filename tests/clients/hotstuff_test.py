@@ -43,12 +43,12 @@ class Case(unittest.TestCase):
         self.has_failed = lambda: len(result.failures + result.errors) > troubles
         return super().run(result)
 
-    def hang_disk(self, process):
+    def hang_disk(self, process, each_call="300s"):
         """Until the returned process ends."""
         if not shutil.which("strace"):
             self.skipTest("it needs strace")
         calls = "pwrite64,pwritev,pwritev2,fsync,fdatasync"
-        tracer = spawn(["strace", "-f", "-o", os.devnull, "-e", f"trace={calls}", "-e", f"inject={calls}:delay_enter=300s",
+        tracer = spawn(["strace", "-f", "-o", os.devnull, "-e", f"trace={calls}", "-e", f"inject={calls}:delay_enter={each_call}",
                         "-p", str(process.pid)], stderr=subprocess.PIPE)
         self.addCleanup(tracer.communicate)
         self.addCleanup(tracer.kill)
@@ -414,6 +414,18 @@ class Charters(Case):
         file = c.folder / "next.yaml"
         file.write_text(edited(c.members[0].cli("charter", "next").stdout, rows=[{m.name: int(m in voters) for m in c.members}]))
         return file
+
+    def test_a_slow_disk_that_sets_the_pace_does_not_hold_a_charter_back(self):
+        c = self.started(settings={**SMALL, "hotstuff.timeout": "10s"})
+        leader = c.leader()
+        last, slow, down = c.others(leader)
+        file = self.draft_with_voters(c, c.members)
+        for m in (leader, slow):
+            m.cli("charter", "approve", file)
+        down.kill()
+        self.hang_disk(slow.process, "1s")
+        last.cli("charter", "approve", file, "--timeout", "30s")
+        eventually(lambda: last.metrics()["epoch"] == 2, 180)
 
     def test_an_open_stream_over_a_silent_link_does_not_reach(self):
         c = self.started(size=6, delay_s=0, rows=[{f"m{n}": int(n < 5) for n in range(1, 7)}],

@@ -21,10 +21,11 @@ void own_annex::observe() {
   std::optional<ledger::lonely_timeout> now;
   if (core.has_timed_out()) now = {core.members().epoch, core.view()};
   if (std::exchange(timed_out_, now) != now) timed_out_since_ = context_.now();
-  if (enough_pledges().empty())
-    enough_since_ms_.reset();
-  else
+  // A slow disk leaves gaps between its pledges, so only a gap after the batch's commit asks for another batch.
+  if (!enough_pledges().empty())
     enough_since_ms_ = std::min(enough_since_ms_.value_or(UINT64_MAX), clock_.now_ms());
+  else if (enough_since_ms_ <= driver_.book().clock_of(context_.self()))
+    enough_since_ms_.reset();
 }
 
 std::vector<ledger::pledge> own_annex::enough_pledges() const {

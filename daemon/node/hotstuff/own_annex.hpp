@@ -38,7 +38,7 @@ class own_annex {
   const core_driver& driver_;
   const cluster_clock& clock_;
   const pledge_board& pledges_;
-  std::optional<std::uint64_t> enough_since_ms_; ///< the pledges have been enough without a pause, by clock_
+  std::optional<std::uint64_t> enough_since_ms_; ///< by clock_; a later batch must commit first
   std::optional<ledger::lonely_timeout> timed_out_;
   coro::time_point timed_out_since_;
   coro::time_point said_at_; ///< the last annex that was not empty
