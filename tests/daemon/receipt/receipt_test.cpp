@@ -107,7 +107,7 @@ TEST_CASE("the bytes of a statement never change, because members of all version
   const kv::range_request range{
       "a",         "b",         1,           revision(2), true, true, kv::sort_target::mod, kv::sort_order::descend,
       revision(3), revision(4), revision(5), revision(6)};
-  const kv::txn t{.compares = {{"a", "b", kv::compare_target::value, kv::compare_relation::less, 0, "v"}, {"c"}},
+  const kv::txn t{.compares = {{"a", "b", kv::compare_target::value, kv::compare_relation::less, 0, "v"}, {.key = "c"}},
                   .success = {{kv::put{"a", "v", lease_id(7), true, true, true}}, {range}},
                   .failure = {{kv::txn{.success = {{kv::delete_range{"a", "b", true}}}}}}};
   const kv::key_value_view pair{"a", "v", revision(1), revision(2), 3, lease_id(4)};
