@@ -59,7 +59,7 @@ void attrition::lose_members(const hotstuff::committee& c) {
   std::uint64_t weight = 0;
   for (const node_id id : std::vector(alive_)) {
     const std::uint32_t own = c.seats[c.seat_of(cluster_.the_plan().charter->on(id).id()).value()].weight;
-    if (weight + own > c.tolerated()) continue;
+    if (weight + own > c.tolerated()) continue; // beyond that, no protocol promises progress
     weight += own;
     std::erase(alive_, id);
     const bool hangs = random_.coin();
@@ -75,6 +75,7 @@ coro::task<void> attrition::write(node_id at) {
   for (const kv::command put = kv::put{.key = "probe", .value = "1"};;) {
     const client::call_result written = co_await c.call(put, host_.clock().now() + 10s);
     if (written) written_at_ = host_.clock().now();
+    // Virtual time. The pause varies, so that changes of weights meet both busy and idle members.
     co_await host_.loop().timers().sleep_for(random_.between(coro::duration(100ms), coro::duration(3s)));
   }
 }

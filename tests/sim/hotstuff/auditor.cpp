@@ -24,6 +24,7 @@ void auditor::finish() {
 
 coro::task<void> auditor::work(coro::time_point until, bool until_first) {
   for (has_last_ = false; host_.clock().now() < until && !(until_first && has_last_);) {
+    // Virtual time. It spreads the requests over the run's faults.
     co_await host_.loop().timers().sleep_for(random_.between(coro::duration(1ms), coro::duration(400ms)));
     const std::string nonce = std::to_string(++requests_);
     // A put whose outcome is unknown may take effect later, and must not set the counter back.
