@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import json
+import math
 import queue
 import shutil
 import socket
@@ -83,10 +84,11 @@ def restore(cluster):
 
 
 class SlowLine:
-    """A proxy to a cluster's first member that delays each direction by half of `round_trip` seconds."""
+    """A proxy to a cluster's first member that delays each direction by half of `round_trip` seconds. `rate` limits
+    each direction of a connection, in bytes a second."""
 
-    def __init__(self, cluster, round_trip):
-        self.round_trip, self.to = round_trip, (cluster.ip, cluster.port)
+    def __init__(self, cluster, round_trip, rate=math.inf):
+        self.round_trip, self.rate, self.to = round_trip, rate, (cluster.ip, cluster.port)
         self.listener = socket.create_server((cluster.ip, 0))
         self.tripwire = None  # bytes of a request, and a function that runs once before that request passes
         threading.Thread(target=self.accept, daemon=True).start()
@@ -118,7 +120,7 @@ class SlowLine:
 
         def deliver():
             for due, data in iter(under_way.get, None):
-                time.sleep(max(0, due - time.monotonic()))
+                time.sleep(max(0, due - time.monotonic()) + len(data) / self.rate)
                 if is_request and (wire := self.tripwire) and wire[0] in data:
                     self.tripwire = None
                     wire[1]()
@@ -152,8 +154,8 @@ class MirrorTest(EtcdLikeTest):
     def pair(self, source=ETCD, target=AS_ETCD, nodes=1):
         return self.cluster(source, nodes).start(), self.cluster(target, nodes).start()
 
-    def slow(self, cluster, round_trip=0.03):
-        line = SlowLine(cluster, round_trip)
+    def slow(self, cluster, round_trip=0.03, rate=math.inf):
+        line = SlowLine(cluster, round_trip, rate)
         self.addCleanup(line.close)
         return line
 

@@ -465,6 +465,15 @@ class Limits(StandbyTest):
         source.client().write(delete(b"large"))
         self.assert_exact(source, target)
 
+    def test_a_value_that_takes_longer_than_the_timeout_crosses_slow_lines(self):
+        source, target = self.pair()
+        lines = [self.enterContext(contextlib.closing(SlowLine(cluster, 0, rate=100_000))) for cluster in (source, target)]
+        value = os.urandom(300_000)
+        written = source.client().write(put(b"large", value))
+        self.replicator(*lines, "--timeout", "2s")
+        reaches(target, written)
+        self.assertEqual([kv.value for kv in keys_at(target.client(), written)], [value])
+
     def test_a_long_comparison_does_not_make_the_source_look_lost(self):
         source, target = self.pair()
         a = source.client()

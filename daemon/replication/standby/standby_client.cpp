@@ -11,6 +11,10 @@
 namespace quorumd::standby {
 namespace {
 
+/// A slow line may need longer for a step than the timeout. So each repeated call gets twice the time, up to this
+/// factor.
+constexpr int timeout_factor_max = 64;
+
 bool adds_data(const kv::standby_step& s) {
   return !s.records().empty() || std::holds_alternative<kv::steps::set_leases>(s.what) ||
          std::holds_alternative<kv::steps::set_accounts>(s.what);
@@ -61,8 +65,8 @@ std::string standby_client::name() const {
   return side_.options.keyspace.empty() ? all : "the keyspace " + side_.options.keyspace + " at " + all;
 }
 
-coro::task<client::call_result> standby_client::ask(const client::client_body* body) {
-  auto asking = client_->call(*body, now() + side_.timeout, client::client::repeat::idempotent);
+coro::task<client::call_result> standby_client::ask(const client::client_body* body, coro::duration timeout) {
+  auto asking = client_->call(*body, now() + timeout, client::client::repeat::idempotent);
   client::call_result answer = co_await std::move(asking);
   answered_by_ = client_->server().cluster;
   co_return answer;
@@ -70,8 +74,9 @@ coro::task<client::call_result> standby_client::ask(const client::client_body* b
 
 client::call_result standby_client::call(const client::client_body& body, bool needs_space) {
   std::size_t strangers = 0;
+  coro::duration timeout = side_.timeout;
   for (bool has_failed = false;;) {
-    client::call_result answer = side_.thread.result_of(side_.loop, ask(&body));
+    client::call_result answer = side_.thread.result_of(side_.loop, ask(&body, timeout));
     if (answer.has_value() && expected_ && answered_by_ != expected_) {
       if (++strangers == side_.options.endpoints.size())
         throw failure(name() + " leads to another cluster than the one that the standby follows");
@@ -89,6 +94,7 @@ client::call_result standby_client::call(const client::client_body& body, bool n
       return answer;
     }
     if (!std::exchange(has_failed, true)) tell(answer.error().message() + ". Trying again");
+    timeout = std::min(2 * timeout, timeout_factor_max * side_.timeout);
     sleep(std::chrono::milliseconds(200));
   }
 }
