@@ -1,14 +1,13 @@
 #include "daemon/server/jwt_files.hpp"
 
+#include "config/phrases/phrases.hpp"
+#include "consensus/types/invariant.hpp"
 #include "daemon/telemetry/logging.hpp"
 
 namespace quorumd::daemon {
+namespace {
 
-api::jwt_keys::options jwt_files::follow(const config::auth_settings& s) {
-  std::vector<std::string> paths = s.jwt_keys;
-  paths.push_back(s.jwt_signing_key.string());
-  paths.push_back(s.jwt_jwks_file.string());
-  files_.watch(paths);
+api::jwt_keys::options jwt_options_of(const config::auth_settings& s) {
   return {.method = s.jwt_method,
           .signing_key = s.jwt_signing_key.string(),
           .more_keys = s.jwt_keys,
@@ -19,22 +18,51 @@ api::jwt_keys::options jwt_files::follow(const config::auth_settings& s) {
           .checks_revision = s.jwt_check_revision};
 }
 
+std::vector<std::string> key_files_of(const api::jwt_keys::options& o) {
+  std::vector<std::string> paths = o.more_keys;
+  paths.insert(paths.begin(), o.signing_key);
+  paths.push_back(o.jwks_file);
+  std::erase(paths, "");
+  return paths;
+}
+
+} // namespace
+
 std::string jwt_files::open(const config::auth_settings& s) {
-  const auto made = api::jwt_keys::load(follow(s));
+  const api::jwt_keys::options wanted = jwt_options_of(s);
+  files_.watch(key_files_of(wanted));
+  const auto made = api::jwt_keys::load(wanted);
   if (!made) return "JWT: " + made.error().what();
   keys_.replace(s.has_jwt() ? *made : nullptr);
   for (const std::string& warning : (*made)->warnings()) telemetry::warn("jwt_keys", "JWT: {detail}", warning);
   return {};
 }
 
+/// If the new settings cannot be used, the earlier ones stay as a whole. Their files are still read and watched,
+/// because an issuer may withdraw a key meanwhile.
 void jwt_files::reload(const config::auth_settings& s, reloaded& out) {
-  const auto read = api::jwt_keys::load_over(keys_.current().get(), follow(s));
-  keys_.replace(s.has_jwt() ? read.keys : nullptr);
-  if (!read.pem_error.empty()) out.refuse("JWT: " + read.pem_error + ". The earlier keys stay in use for that file");
-  if (!read.set_error.empty())
-    return out.refuse("JWT: " + read.set_error +
-                      ". The earlier keys stay in use for jwt_jwks_file, unless jwt_issuers has changed");
-  if (s.has_jwt() && read.pem_error.empty()) out.tell("JWT: the keys were read again");
+  const api::jwt_keys::options wanted = jwt_options_of(s);
+  const std::shared_ptr<const api::jwt_keys> earlier = keys_.current();
+  const std::vector<std::string> earlier_files =
+      earlier ? key_files_of(earlier->loaded_with()) : std::vector<std::string>();
+  std::vector<std::string> watched = key_files_of(wanted);
+  watched.append_range(earlier_files);
+  files_.watch(watched);
+
+  api::jwt_keys::reading read = api::jwt_keys::load_over(earlier.get(), wanted);
+  if (read.keys) {
+    keys_.replace(s.has_jwt() ? read.keys : nullptr);
+    if (s.has_jwt() && read.errors.empty()) out.tell("JWT: the keys were read again");
+  } else {
+    for (const std::string& why : read.errors) out.refuse("JWT: " + why);
+    out.refuse("JWT: none of the new settings is in force" +
+               (earlier ? ". The earlier keys stay in use, from " + phrases::listed(earlier_files) : ""));
+    if (!earlier) return;
+    read = api::jwt_keys::load_over(earlier.get(), earlier->loaded_with());
+    QUORUMD_INVARIANT(read.keys != nullptr, "with the same settings, every broken file has keys to keep");
+    keys_.replace(read.keys);
+  }
+  for (const std::string& why : read.errors) out.refuse("JWT: " + why + ". The earlier keys stay in use for that file");
   for (const std::string& warning : read.keys->warnings()) out.warn("JWT: " + warning);
 }
 

@@ -24,9 +24,6 @@ class jwt_files {
   [[nodiscard]] const api::live_jwt_keys& keys() const { return keys_; }
 
  private:
-  /// Watches the files that the settings name, and returns how to read them.
-  [[nodiscard]] api::jwt_keys::options follow(const config::auth_settings& s);
-
   tls::watched_files files_;
   api::live_jwt_keys keys_;
 };

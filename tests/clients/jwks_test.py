@@ -1,11 +1,13 @@
 """JWTs as Kubernetes issues them to pods, checked with a JSON Web Key Set."""
 
 import base64
+import collections
 import hmac
 import http.client
 import json
 import pathlib
 import queue
+import random
 import re
 import ssl
 import subprocess
@@ -193,28 +195,50 @@ class Jwks(unittest.TestCase):
         for text in (token(kid=None), token(ec.generate_private_key(ec.SECP256R1()), "ES256", None)):
             self.assertEqual(self.error(text), INVALID)
 
-    def test_a_broken_file_keeps_no_key_of_the_other_kind(self):
-        old = ec.generate_private_key(ec.SECP256R1())
-        self.file("old.pub").write_bytes(
-            old.public_key().public_bytes(serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo))
-        self.configure(jwt_method="ES256", jwt_keys=[self.cluster.file("old.pub")])
-        self.reload()
-        self.publish(jwk(RSA, "RS256", "rsa"))
-        self.file("old.pub").write_text("")
-        self.reload("stay in use for that file")
-        self.assertIsNone(self.error(token(old, "ES256", "old")))
-        self.assertEqual(self.error(token(P256, "ES256", "ec")), INVALID)
-        self.configure(jwt_keys=[self.cluster.file("missing.pub")])
-        self.reload("missing.pub")
-        self.assertEqual(self.error(token(old, "ES256", "old")), INVALID)
-        self.file("jwks.json").write_text("")
-        self.configure(jwt_audiences=["new"])
-        self.reload("stay in use for jwt_jwks_file")
-        self.assertIsNone(self.error(token(aud="new")))
-        self.assertEqual(self.error(token()), INVALID)
-        self.configure(jwt_issuers=["https://next.example"])
-        self.reload("stay in use for jwt_jwks_file")
-        eventually(lambda: self.error(token(iss="https://next.example")) == INVALID)
+    def test_a_broken_file_keeps_its_own_keys_or_else_all_earlier_settings(self):
+        """Changes files and settings at random, and compares the valid tokens with the rule in the manual."""
+        dice = random.Random(1)
+        names, issuers = ["a.key", "b.key", "c.key", "one.json", "two.json"], [ISSUER, "https://next.example"]
+        content, retired = {}, collections.deque(maxlen=2)
+
+        def write(name, is_whole):
+            if content.get(name):
+                retired.append(content[name])
+            key = content[name] = ec.generate_private_key(ec.SECP256R1()) if is_whole else None
+            self.file("draft").write_bytes(
+                b"" if not key else json.dumps({"keys": [jwk(key, "ES256", None)]}).encode() if name.endswith("json") else
+                key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()))
+            self.file("draft").rename(self.file(name))
+
+        def read(uses, earlier):
+            return {use: content[use[0]] or earlier.get(use) for use in uses}
+
+        for name in names:
+            write(name, True)
+        signs, more, jwks, issuer = "a.key", [], "one.json", ISSUER
+        in_force, refusals = {}, 0  # the key of each file, role and issuer
+        for step in range(80):
+            # One change at a time, because the member also reads changed files by itself.
+            match dice.randrange(6) if step else None:
+                case 0: signs = dice.choice(names[:3])
+                case 1: more = dice.sample(names[:3], dice.randrange(3))
+                case 2: jwks = dice.choice(names[3:])
+                case 3: issuer = dice.choice(issuers)
+                case 4 | 5: write(dice.choice(names), dice.random() < 0.6)
+            self.configure(jwt_method="ES256", jwt_signing_key=self.cluster.file(signs), jwt_keys=list(map(self.cluster.file, more)),
+                           jwt_jwks_file=self.cluster.file(jwks), jwt_issuers=[issuer])
+            wanted = read([(signs, "signs", issuer), *((name, "verifies", issuer) for name in [*more, jwks])], in_force)
+            if all(wanted.values()):
+                in_force = wanted
+                self.reload("".join(f"(?=.*{name}[^\n]*for that file)" for name, *_ in wanted if not content[name]) or "read again")
+            else:
+                in_force, refusals = read(in_force, in_force), refusals + 1
+                self.reload("none of the new settings" + "".join(f"(?=[^\n]*{name})" for name, *_ in in_force))
+            valid = {(key, by) for (_, _, by), key in in_force.items()}
+            for key in {*in_force.values(), *content.values(), *retired} - {None}:
+                for by in issuers:
+                    self.assertEqual(self.error(token(key, "ES256", None, iss=by)), None if (key, by) in valid else INVALID, step)
+        self.assertGreater(refusals, 3)
 
     def test_a_lock_names_its_refused_token(self):
         c = self.cluster

@@ -71,58 +71,53 @@ struct jwt_keys::key {
   std::string id;
   tls::signature_key maths;
   std::string path;
-  std::string method; ///< a key that a failed reload has kept may have an earlier one
+  bool signs = false;
 };
 
 jwt_keys::jwt_keys() = default;
 jwt_keys::~jwt_keys() = default;
 
-std::string jwt_keys::add_pem(const jwt_keys* earlier, const std::string& path, bool signs) {
-  auto read = tls::signature_key::load(options_.method, path, signs);
-  if (read) {
-    keys_.push_back({std::filesystem::path(path).stem().string(), std::move(*read), path, options_.method});
-    signs_ |= signs;
-    return {};
-  }
-  if (earlier != nullptr && signs && earlier->signs_) { // under any path, so that the clients' tokens stay valid
-    keys_.push_back(earlier->keys_.front());
-    signs_ = true;
-  } else if (earlier != nullptr && !signs) {
-    const auto same = std::ranges::find(earlier->keys_, path, &key::path);
-    if (same != earlier->keys_.end()) keys_.push_back(*same);
-  }
-  return read.error().what();
-}
-
 jwt_keys::reading jwt_keys::load_over(const jwt_keys* earlier, const options& o) {
   const std::shared_ptr<jwt_keys> made(new jwt_keys());
-  reading out{.keys = made};
   made->options_ = o;
-  if (!o.signing_key.empty()) out.pem_error = made->add_pem(earlier, o.signing_key, true);
-  for (const std::string& path : o.more_keys)
-    if (std::string wrong = made->add_pem(earlier, path, false); out.pem_error.empty())
-      out.pem_error = std::move(wrong);
+  reading out{.keys = made};
+  // The keys of one issuer must not sign for the next one.
+  const bool may_keep =
+      earlier != nullptr && earlier->options_.method == o.method && earlier->options_.issuers == o.issuers;
+  const auto add_pem = [&](const std::string& path, bool signs) {
+    auto read = tls::signature_key::load(o.method, path, signs);
+    if (read)
+      return made->keys_.push_back({std::filesystem::path(path).stem().string(), std::move(*read), path, signs});
+    out.errors.emplace_back(read.error().what());
+    if (may_keep)
+      for (const key& k : earlier->keys_)
+        if (k.path == path && k.signs == signs) return made->keys_.push_back(k);
+    out.keys = nullptr;
+  };
+  if (!o.signing_key.empty()) add_pem(o.signing_key, true);
+  for (const std::string& path : o.more_keys) add_pem(path, false);
   if (o.jwks_file.empty()) return out;
   if (auto set = jwks::load(o.jwks_file)) {
     made->set_ = std::move(*set);
   } else {
-    out.set_error = set.error().what();
-    // The keys of one issuer must not sign for the next one.
-    if (earlier != nullptr && earlier->options_.issuers == o.issuers) made->set_ = earlier->set_;
+    out.errors.emplace_back(set.error().what());
+    if (may_keep && earlier->options_.jwks_file == o.jwks_file)
+      made->set_ = earlier->set_;
+    else
+      out.keys = nullptr;
   }
   return out;
 }
 
 tls::loaded<std::shared_ptr<const jwt_keys>> jwt_keys::load(const options& o) {
   reading read = load_over(nullptr, o);
-  if (!read.pem_error.empty()) return tls::refusal(std::move(read.pem_error));
-  if (!read.set_error.empty()) return tls::refusal(std::move(read.set_error));
+  if (!read.keys) return tls::refusal(std::move(read.errors.front()));
   return std::move(read.keys);
 }
 
 std::string jwt_keys::sign(const jwt_claims& c) const {
-  QUORUMD_INVARIANT(signs_, "only a private key signs");
-  const boost::json::object header{{"alg", keys_.front().method}, {"kid", keys_.front().id}, {"typ", "JWT"}};
+  QUORUMD_INVARIANT(signs(), "only a private key signs");
+  const boost::json::object header{{"alg", options_.method}, {"kid", keys_.front().id}, {"typ", "JWT"}};
   boost::json::object claims{{"username", c.user}, {"exp", c.expires}};
   if (c.auth_revision) claims["revision"] = *c.auth_revision;
   if (c.begins != 0) claims["nbf"] = c.begins;
@@ -143,7 +138,7 @@ std::optional<jwt_claims> jwt_keys::verify(std::string_view token, std::string_v
   const std::string signature = from_base64url(token.substr(second + 1));
   const std::string_view text = token.substr(0, second);
   const bool is_signed_by_pem = std::ranges::any_of(keys_, [&](const key& k) {
-    return method == k.method && (id.empty() || id == k.id) && k.maths.verifies(text, signature);
+    return method == options_.method && (id.empty() || id == k.id) && k.maths.verifies(text, signature);
   });
   if (!is_signed_by_pem && !set_.verifies(method, id, text, signature)) return std::nullopt;
   const std::string json = from_base64url(text.substr(first + 1));

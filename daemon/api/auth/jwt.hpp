@@ -46,17 +46,17 @@ class jwt_keys {
     bool checks_revision = false; ///< a JWT with `revision` ends with the next change of users or roles
   };
   [[nodiscard]] static tls::loaded<std::shared_ptr<const jwt_keys>> load(const options& o);
-  /// The same for a reload. Each file is read separately, so a broken one cannot keep a removed key in force. A file
-  /// that fails keeps its own keys of `earlier`, which may be null.
+  /// The same for a reload. A broken file keeps its keys of `earlier`, if it had the same role, method and issuers
+  /// there. So it cannot keep a removed key in force. `earlier` may be null.
   struct reading {
-    std::shared_ptr<const jwt_keys> keys;
-    std::string pem_error{}; ///< empty: none
-    std::string set_error{};
+    std::shared_ptr<const jwt_keys> keys; ///< null: a broken file has no keys to keep
+    std::vector<std::string> errors{};    ///< one for each broken file
   };
   [[nodiscard]] static reading load_over(const jwt_keys* earlier, const options& o);
   ~jwt_keys();
 
-  [[nodiscard]] bool signs() const { return signs_; }
+  [[nodiscard]] const options& loaded_with() const { return options_; }
+  [[nodiscard]] bool signs() const { return !options_.signing_key.empty(); }
   [[nodiscard]] std::string sign(const jwt_claims& c) const;
   [[nodiscard]] bool checks_revision() const { return options_.checks_revision; }
   /// Nothing unless one of the keys signed the token, and it is meant for this cluster. The caller compares the times,
@@ -67,15 +67,12 @@ class jwt_keys {
  private:
   struct key;
   jwt_keys();
-  /// Returns why the file cannot be used; empty if it can.
-  [[nodiscard]] std::string add_pem(const jwt_keys* earlier, const std::string& path, bool signs);
   [[nodiscard]] bool is_for_us(const jwt_claims& c) const;
   [[nodiscard]] std::optional<jwt_claims> claims_from_set(std::string_view json, std::string_view keyspace) const;
 
   options options_;
   std::vector<key> keys_; ///< the one that signs is the first
   jwks set_;
-  bool signs_ = false;
 };
 
 /// The claims in a JWT's JSON text; nothing if they are malformed or name no user.
