@@ -33,6 +33,11 @@ class Etcdctl(HabitTest):
         self.assertEqual((said.returncode, self.stored("piped")["value"]), (64, "v\n"))
         self.assertIn("VALUE is missing", said.stderr)
 
+    def test_import_says_that_its_first_line_became_the_password(self):
+        done = self.q("import", "-", "--user", "app", stdin="lost\t1\nkept\t2\n")
+        self.assertIn("the first line of standard input was taken as the password of 'app'", done.stderr)
+        self.assertEqual(self.q("import", "-", "--user", "app:secret", stdin="a\t1\n").stderr, "")
+
     def test_flags_take_true_and_false(self):
         self.q("put", "flag/a", "1")
         self.assertEqual(self.q("get", "flag/", "--prefix=true").stdout, "flag/a\t1\n")

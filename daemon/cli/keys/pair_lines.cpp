@@ -251,8 +251,10 @@ result<std::optional<key_value>> pair_lines::next_row() {
     }
     if (row.size() > 1 && !row[1].empty()) records_.keep_spaces_by_default();
     if (!table_begun_) {
-      separator_named_ |= row[0] == "sep="; // Excel names the separator in a first line, sep=;
-      if (row[0] == "sep=") continue;
+      if (row[0] == "sep=" && std::ranges::all_of(row | std::views::drop(1), is_blank_field)) {
+        separator_named_ = true; // Excel names it in a first line, sep=;
+        continue;
+      }
       if (const auto keys = key_column(row)) {
         table_begun_ = true;
         value_first_ = *keys == 1;

@@ -430,6 +430,31 @@ TEST_CASE("a CR that is stored as data always gets a note") {
   CHECK_FALSE(notes_about({}, "a\tx\\x0dy\r\n").contains("a CR was stored"));
 }
 
+TEST_CASE("with any mix of line ends, every cell is stored, or the file is refused") {
+  std::mt19937_64 random(7);
+  const auto pick = [&](const std::vector<std::string>& of) { return of[random() % of.size()]; };
+  for (int round = 0; round < 30000; ++round) {
+    const std::string separator = pick({",", ";", "\t"});
+    const std::vector<std::string> ends{pick({"\r", "\n", "\r\n"}), pick({"\r", "\n", "\r\n", "\r\n\r\n"})};
+    std::string text;
+    for (const std::string& front : {"sep=" + separator, separator, "key" + separator + "value"})
+      if (random() % 3 == 0) text += front + pick(ends);
+    std::vector<std::string> cells;
+    for (std::uint64_t row = random() % 4; row != 0; --row) {
+      text += cells.emplace_back("k" + std::to_string(row)) + separator;
+      if (random() % 4 != 0) text += cells.emplace_back("v" + std::to_string(row));
+      text += pick({"", "", separator}) + pick(ends);
+    }
+    const pair_options options =
+        random() % 2 == 0 ? pair_options{.format = pair_format::csv} : pair_options{.without_tab = pair_format::csv};
+    std::string stored;
+    for (const std::string& pair : read_all(options, text + "\n", 1 + random() % 20)) stored += pair + "\n";
+    if (stored.contains("line ") || notes_about(options, text + "\n").contains("above the titles")) continue;
+    CAPTURE(text);
+    for (const std::string& cell : cells) REQUIRE(stored.contains(cell));
+  }
+}
+
 TEST_CASE("the plain output of etcdctl gets advice") {
   CHECK(read_all(pair_format::lines, "s/a\n1\n", 3).at(0).ends_with("-w json"));
   CHECK(read_all(pair_format::lines, "s/a,b\n1\n", 3).at(0).contains("-w json"));

@@ -134,6 +134,11 @@ result<void> find_user(const invocation& in, client::client_options& options, co
     auto typed = read_password(u.name);
     if (typed.has_error()) return typed.error();
     u.password = std::move(*typed);
+    // If authentication is off, no failed log-in shows that this line was meant as data.
+    for (std::size_t i = 0; i != in.argument_count(); ++i)
+      if ((in.argument(i) == "-" || in.argument(i) == "/dev/stdin") && !can_ask())
+        remark("the first line of standard input was taken as the password of " + shown(u.name) +
+               ". If it is data, set QUORUMD_PASSWORD and repeat the command");
   }
   options.user = std::move(u.name);
   options.password = std::move(u.password);
