@@ -168,6 +168,14 @@ class Ends(DevTest):
         self.assertEqual(set(os.listdir(self.tmp)), {os.path.basename(running["directory"]), "quorumd-dev-backup"})
         run([PROGRAM, "--endpoint", running["endpoints"][0], "put", "k", "v"])
 
+    def test_the_next_start_removes_what_a_background_process_added(self):
+        self.dev("--", "sh", "-c", """cd $QUORUMD_DEV_DIR
+            (i=0; while true >f$((i += 1)); do :; done) >/dev/null 2>&1 &
+            until test -e f100; do :; done""", check=False)
+        for pid in self.processes():
+            os.kill(pid, signal.SIGKILL)
+        eventually(lambda: self.dev("--", "true") and self.left() == ([], []))
+
     def test_a_killed_member_returns_and_a_stopped_one_does_not(self):
         port = free_port("127.0.0.1")
         process, cluster = self.start("--members", "3", "--port", str(port))

@@ -41,9 +41,12 @@ bool remove_scratch(const char* name, int parent = AT_FDCWD) {
   while (const dirent* const e = ::readdir(entries))
     if (const std::string_view found = e->d_name; found != "." && found != ".." && found != scratch_lock_name)
       is_empty &= remove_scratch(e->d_name, directory);
-  if (is_empty) ::unlinkat(directory, scratch_lock_name, 0);
+  const bool had_lock = is_empty && ::unlinkat(directory, scratch_lock_name, 0) == 0;
+  const bool is_gone = ::unlinkat(parent, name, AT_REMOVEDIR) == 0;
+  // A process has added a file meanwhile, so a later run must try again.
+  if (had_lock && !is_gone) ::mknodat(directory, scratch_lock_name, S_IFREG | S_IRUSR | S_IWUSR, 0);
   ::closedir(entries);
-  return ::unlinkat(parent, name, AT_REMOVEDIR) == 0;
+  return is_gone;
 }
 
 /// `how` is for flock().
