@@ -33,9 +33,14 @@ check_types() {
       --no-warn-unused-ignores --no-error-summary --cache-dir build/types/mypy-soak tests/soak/*.py tests/soak/workloads
 }
 
+left_out() {
+  [ -z "${IN_RELEASE:-}" ] || die "a release cannot leave out $1"
+  say "Left out: $1"
+}
+
 # Debian has no package of actionlint.
 check_workflows() {
-  command -v micromamba >/dev/null || { say "Left out: actionlint, which needs micromamba"; return; }
+  command -v micromamba >/dev/null || { left_out "actionlint, which needs micromamba"; return; }
   from_conda actionlint actionlint actionlint >/dev/null && build/actionlint/bin/actionlint
 }
 
@@ -64,17 +69,18 @@ recent_sources() {
 # The sources that are new since clang-tidy checks tests too.
 new_sources() {
   local since=ad7e6db
-  git cat-file -e "$since^{commit}" 2>/dev/null || { say "Left out: clang-tidy on new sources. Run: git fetch --unshallow"; return; }
+  git cat-file -e "$since^{commit}" 2>/dev/null || { left_out "clang-tidy on new sources. Run: git fetch --unshallow"; return; }
   git diff --name-only --no-renames --diff-filter=A $since -- '*.cpp'
 }
 
 # clang-tidy needs the commands of a debug build with clang, and the generated headers, but nothing compiled.
 cmd_tidy() {
-  local files=("$@") older=() generated status=0
+  local files=("$@") older=() generated new status=0
   cmd_setup
   setup_linters
   case ${1:-} in
-    '') mapfile -t files < <(git ls-files '*.cpp' ':!tests' ':!cmake'; new_sources) ;;
+    '') new=$(new_sources)
+        mapfile -t files < <(git ls-files '*.cpp' ':!tests' ':!cmake'; printf '%s' "$new") ;;
     --recent) mapfile -t files < <(new_sources)
               mapfile -t older < <(recent_sources | sed -n 1,8p | grep -vxFf <(printf '%s\n' "${files[@]}")) ;;
   esac

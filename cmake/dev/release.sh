@@ -46,7 +46,8 @@ cmd_release() {
   first=$(first_seed "$code")
   say "Commit ${code:0:12} has the last change of the code. Its seeds begin at $first"
   # These would let a step test another program, other settings, or less.
-  unset "${!QUORUMD_@}" "${!CLUSTER_@}" ETCD SEED SEEDS ROUNDS STEPS KEYS CHANGES CUT_EVERY
+  unset "${!QUORUMD_@}" "${!CLUSTER_@}" CI ETCD SEED SEEDS ROUNDS STEPS KEYS CHANGES CUT_EVERY
+  export IN_RELEASE=1
   export RESUME_JOURNAL=build/checks/passed # ./dev test --all may have run with those
   exec tests/resume steps "$(release_steps "$first")" "$@"
 }
