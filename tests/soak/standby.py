@@ -16,7 +16,7 @@ from limits import MIB
 from members import DIES_WITH_PARENT
 from monitor import peak_bytes
 from refusals import Kind, Refused
-from workloads.accounts import may_administer
+from workloads.accounts import may_administer, shrink_accounts
 
 REPLICATOR_BYTES_MOST = 100 * MIB
 STOPPED_EXIT_CODE = 71
@@ -81,6 +81,8 @@ class Standby:
 
     def finish(self) -> None:
         """The load has ended."""
+        if may_administer(self._root):
+            shrink_accounts(self._root)
         self._compare()
         if may_administer(self._root):
             self._promote()

@@ -57,6 +57,20 @@ def accounts(client: Client) -> None:
     for_all("Auth/RoleDelete", Kind.ABSENT, "role")
 
 
+def shrink_accounts(client: Client) -> None:
+    """A standby takes all users and roles in one request. If interrupted workloads have left more, this deletes them."""
+    users = [name for name in client.ask("Auth/UserList").users if "-" in name]
+    roles = [name for name in client.ask("Auth/RoleList").roles if "-" in name]
+    # A role's name is also in a grant and in a permission.
+    if sum(len(name) + limits.RECORD_BYTES for name in users + 3 * roles) < limits.REQUEST_BYTES:
+        return
+    client.situation.note(f"deletes {len(users)} users and {len(roles)} roles")
+    for name in users:
+        client.ask("Auth/UserDelete", (Kind.ABSENT,), name=name)
+    for name in roles:
+        client.ask("Auth/RoleDelete", (Kind.ABSENT,), role=name)
+
+
 def session(client: Client) -> None:
     """Each put of a session takes effect once, however often the client sends it."""
     draws, key = client.draws, client.name.encode() + b"/once"
