@@ -46,6 +46,8 @@ bool grpc_line::call::has_message() const {
 
 std::string grpc_line::call::take_message() {
   const std::string_view rest = std::string_view(received).substr(taken);
+  if (taken == 0 && rest.size() == prefix_bytes + message_length(rest)) // a copy would double a large page
+    return std::move(std::exchange(received, {}).erase(0, prefix_bytes));
   taken += prefix_bytes + message_length(rest);
   return std::string(rest.substr(prefix_bytes, message_length(rest)));
 }
@@ -122,9 +124,11 @@ void grpc_line::take_data(std::int32_t stream_id, std::string_view data) {
   call* c = find(stream_id);
   if (c == nullptr) return;
   c->received += data;
-  if (c->received.size() > 2 * message_bytes_max_ ||
-      (c->received.size() >= prefix_bytes && message_length(c->received) > message_bytes_max_))
+  const std::size_t announced = c->received.size() >= prefix_bytes ? message_length(c->received) : 0;
+  if (c->received.size() > 2 * message_bytes_max_ || announced > message_bytes_max_)
     broken_ = {grpc_code::resource_exhausted, "its answer is too large"};
+  else
+    c->received.reserve(prefix_bytes + announced);
 }
 
 void grpc_line::take_end(std::int32_t stream_id) {
