@@ -83,6 +83,12 @@ def restore(cluster):
         run(["cp", "-a", "--sparse=always", str(cluster.folder / "backup"), str(cluster.data())])
 
 
+def elect_another(cluster):
+    leader = cluster.leader()
+    other = json.loads(cluster.ctl("endpoint", "status", "-w", "json", at=(leader + 1) % cluster.nodes).stdout)
+    cluster.ctl("move-leader", "%x" % other[0]["Status"]["header"]["member_id"], at=leader)
+
+
 class SlowLine:
     """A proxy to a cluster's first member that delays each direction by half of `round_trip` seconds. `rate` limits
     each direction of a connection, in bytes a second."""

@@ -8,8 +8,8 @@ import unittest
 
 from cluster import PATIENCE, eventually, freeze, run
 from etcd_like import AS_ETCD, ETCD, delete, put, quorumd, rpc
-from mirror_rig import (MARK, MirrorTest, back_up, caught_up, keys_of, leases_of, lock, mark_of, mirror, restore, revoke,
-                        status)
+from mirror_rig import (MARK, MirrorTest, back_up, caught_up, elect_another, keys_of, leases_of, lock, mark_of, mirror, restore,
+                        revoke, status)
 
 GRANTING = b"shares_leases"  # in the mark that a switch writes before its grants
 ATTACHING = b"\x18\x07\x28\x01"  # a put with lease 7 and ignore_value
@@ -117,6 +117,22 @@ class Equal(MirrorTest):
                     switch(source, target)
                     self.assert_equal_sides(source, target)
             self.doCleanups()
+
+    def test_an_election_just_before_a_compaction_does_not_make_the_source_look_restored(self):
+        source, target = self.pair(AS_ETCD, AS_ETCD, 3)
+        a, b = source.client(), target.client()
+        a.write(put(b"first"))
+        running = self.started(source, target)
+        caught_up(source, target)
+        elect_another(source)
+        a.write(put(b"of the new leader"))
+        eventually(lambda: b.range(key=b"of the new leader").kvs, pause=0.001)
+        running.kill()
+        running.wait()
+        a.write(delete(b"first"))
+        a.compact(a.write(put(b"later")))
+        switch(source, target)
+        self.assert_equal_sides(source, target)
 
     def test_a_restored_target_catches_up(self):
         source, target = self.pair()

@@ -19,7 +19,7 @@ import unittest
 
 from cluster import PATIENCE, QUORUMD, STEADY, Cluster, eventually, freeze, run
 from etcd_like import ALL, AS_ETCD, ETCD, Client, EtcdLikeTest, delete, etcdctl, grpc, put, quorumd, rpc
-from mirror_rig import SlowLine, back_up, leases_of, lock, restore
+from mirror_rig import SlowLine, back_up, elect_another, leases_of, lock, restore
 
 OFFSETS = itertools.count(2)
 
@@ -261,6 +261,20 @@ class Following(StandbyTest):
             target.kill(0)
             target.start()
             self.assertTrue(keys_at(a, a.revision()) == keys_at(target.client(), a.revision()))
+
+    def test_an_election_just_before_a_compaction_does_not_stop_it(self):
+        source, target = self.pair(AS_ETCD, 3)
+        a, b = source.client(), target.client()
+        a.write(put(b"first"))
+        running = self.following(source, target)
+        elect_another(source)
+        a.write(put(b"of the new leader"))
+        eventually(lambda: b.range(key=b"of the new leader", serializable=True).kvs, pause=0.001)
+        self.end(running)
+        a.write(delete(b"first"))
+        a.compact(a.write(put(b"later")))
+        self.following(source, target)
+        self.assert_exact(source, target)
 
     def test_a_restored_source_stops_it(self):
         for kind, writes, compacts in itertools.product((ETCD, AS_ETCD), (1, 10), (False, True)):

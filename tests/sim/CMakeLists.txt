@@ -42,6 +42,7 @@ quorumd_library(sim_usage
 quorumd_library(sim_standby
   SOURCES standby/command_process.cpp standby/move_operator.cpp standby/moving_client.cpp standby/tenant_move.cpp
   USES quorumd_sim_usage quorumd_standby)
+target_link_libraries(quorumd_sim_standby PRIVATE quorumd_etcd_messages)
 
 # Whole runs, and the searches among them.
 quorumd_library(sim_cluster

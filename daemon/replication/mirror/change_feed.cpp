@@ -27,6 +27,7 @@ bool change_feed::next(pb::WatchResponse& r, coro::duration timeout) {
   if (r.canceled()) throw start_over{.lacks_history = r.compact_revision() != 0};
   if (r.events().empty()) return true;
   source_.cluster().check({}, r.header());
+  if (std::exchange(term_, r.header().raft_term()) != r.header().raft_term()) questions_left_ = 2;
   // If a watch begins exactly at the compacted revision, many versions of etcd leave its deletions out.
   if (!std::exchange(has_begun_, true)) source_.revision(after_);
   return true;

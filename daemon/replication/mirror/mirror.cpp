@@ -345,6 +345,7 @@ class mirroring {
     if (now() - looked_ > 1s) look();
     while (engine_.gather(limits()) && read_feed(0s)) {
     }
+    if (has_timelines_ && feed_ && feed_->needs_timeline()) feed_->note_timeline(revision_of(look()));
     verify();
     commit();
     moved_ = now();

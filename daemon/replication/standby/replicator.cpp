@@ -259,6 +259,12 @@ bool replicator::read_feed(coro::duration timeout) {
 void replicator::write() {
   while (engine_.gather(step_limits) && !feed_->unfinished() && read_feed(0s)) {
   }
+  if (!target_.notes().source_is_etcd() && feed_ && feed_->needs_timeline()) {
+    const sighting seen = lineage_.look();
+    check_source();
+    lineage_.note(seen);
+    feed_->note_timeline(seen.latest);
+  }
   check_source();
   const auto [changes, at, as_of] = engine_.take();
   kv::standby_report& r = target_.report();

@@ -2,6 +2,8 @@
 
 #include "tests/sim/usage/channel.hpp"
 
+#include "standby.pb.h"
+
 #include <algorithm>
 #include <string>
 
@@ -20,6 +22,23 @@ added_cluster::shape draw_second_cluster(prng& random) {
 
 std::array<place, 2> in_order(const place& a, const place& b, bool is_kept) {
   return {is_kept ? a : b, is_kept ? b : a};
+}
+
+/// A checkpoint must name a point in its source's past. Otherwise the next compaction makes the source look restored.
+/// No term announces a timeline of HotStuff, so there the checkpoint may be a heartbeat late.
+std::string check_timeline(const kv::store& standby, const place& source) {
+  replicator::Checkpoint known;
+  if (source.nodes.the_plan().charter || standby.standby().is_copying() ||
+      !known.ParseFromString(standby.standby().head().report.checkpoint))
+    return {};
+  const kv::history_point point{kv::timeline_id(known.timeline()), standby.current()};
+  for (const node_id id : source.nodes.ids()) {
+    const kv::store* const s = source.store_at(id);
+    if (s == nullptr || s->standby().is_active() || s->current() < point.at) continue;
+    if (s->timelines().trace(point, s->current()).is == kv::ancestry::verdict::forked)
+      return "a standby's checkpoint names a timeline that ended before revision " + std::to_string(point.at.value());
+  }
+  return {};
 }
 
 } // namespace
@@ -62,7 +81,11 @@ void tenant_move::after_step() {
   for (const place& p : places_) {
     const plan& of = p.nodes.the_plan();
     if (ran.value() < of.first_host || ran.value() >= of.first_host + of.nodes + of.spares) continue;
-    if (const kv::store* const s = p.store_at(ran)) host_.complain("a tenant that moves", stores_.look(ran, *s));
+    const kv::store* const s = p.store_at(ran);
+    if (s == nullptr) continue;
+    host_.complain("a tenant that moves", stores_.look(ran, *s));
+    if (s->standby().is_active() && std::exchange(checkpoints_seen_[ran], s->current()) != s->current())
+      host_.complain("a tenant that moves", check_timeline(*s, &p == places_.data() ? places_[1] : places_[0]));
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <deque>
+#include <map>
 
 namespace quorumd::sim {
 
@@ -37,6 +38,7 @@ class tenant_move final : public workload {
   const std::array<place, 2> places_; ///< the tenant begins in the first
   keyspace_history answers_;
   one_history stores_;
+  std::map<node_id, revision> checkpoints_seen_;
   std::deque<moving_client> clients_;
   move_operator operator_{main_, places_};
 };
