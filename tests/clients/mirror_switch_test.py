@@ -12,6 +12,8 @@ from mirror_rig import (MARK, MirrorTest, back_up, caught_up, elect_another, key
                         revoke, status)
 
 GRANTING = b"shares_leases"  # in the mark that a switch writes before its grants
+WATCHING = b"\x40\x01"  # a watch with `fragment`
+COUNTING = b"\x48\x01"  # a range with count_only
 ATTACHING = b"\x18\x07\x28\x01"  # a put with lease 7 and ignore_value
 
 
@@ -133,6 +135,27 @@ class Equal(MirrorTest):
         a.compact(a.write(put(b"later")))
         switch(source, target)
         self.assert_equal_sides(source, target)
+
+    def test_events_from_before_a_restore_do_not_get_the_restored_timeline(self):
+        source, target = self.pair(AS_ETCD, AS_ETCD)
+        source.client().write(put(b"first"))
+        first = self.started(source, target)
+        caught_up(source, target)
+        first.kill()
+        first.wait()
+        back_up(source)
+        source.client().write(put(b"lost"))
+        line = self.slow(source, 0)
+
+        def lose_the_key():
+            restore(source)
+            source.client().write(put(b"other"))
+        # The first event causes two reads, and the second one precedes the question for the timeline.
+        line.before(WATCHING, lambda: line.before(COUNTING, lambda: line.before(COUNTING, lose_the_key)))
+        self.started(line, target)
+        eventually(lambda: target.client().pairs().keys() & {b"lost", b"other"})
+        self.assertIsNone(line.tripwire)
+        self.assertNotIn(b"lost", target.client().pairs())
 
     def test_a_restored_target_catches_up(self):
         source, target = self.pair()

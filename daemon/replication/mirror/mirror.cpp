@@ -295,6 +295,7 @@ class mirroring {
     const std::int64_t from = copied();
     if (!feed_) {
       feed_.emplace(source_, from);
+      fed_since_ = source_.cluster().interruptions();
       moved_ = now();
     }
     if (read_feed(plan_.until_equal ? 20ms : 500ms)) return std::nullopt;
@@ -347,6 +348,8 @@ class mirroring {
     }
     if (has_timelines_ && feed_ && feed_->needs_timeline()) feed_->note_timeline(revision_of(look()));
     verify();
+    // The source may have been restored since these events, and then they are not in the timeline of the last look.
+    if (feed_ && source_.cluster().interruptions() != fed_since_) throw start_over{};
     commit();
     moved_ = now();
     watch_patience_ = plan_.from.timeout;
@@ -386,6 +389,7 @@ class mirroring {
   std::optional<switchover> switch_;
   engine engine_{replication::oversized::write};
   std::optional<change_feed> feed_;
+  std::uint64_t fed_since_ = 0;           ///< the source's interruptions when the feed began
   std::optional<std::uint64_t> verified_; ///< the source's interruptions when the copy was last known to be right
   coro::time_point moved_;                ///< when the copy last advanced, or was up to date
   coro::time_point looked_;
