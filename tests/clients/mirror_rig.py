@@ -91,7 +91,7 @@ def elect_another(cluster):
 
 class SlowLine:
     """A proxy to a cluster's first member that delays each direction by half of `round_trip` seconds. `rate` limits
-    each direction of a connection, in bytes a second."""
+    the requests of a connection, in bytes a second."""
 
     def __init__(self, cluster, round_trip, rate=math.inf):
         self.round_trip, self.rate, self.to = round_trip, rate, (cluster.ip, cluster.port)
@@ -126,7 +126,7 @@ class SlowLine:
 
         def deliver():
             for due, data in iter(under_way.get, None):
-                time.sleep(max(0, due - time.monotonic()) + len(data) / self.rate)
+                time.sleep(max(0, due - time.monotonic()) + is_request * len(data) / self.rate)
                 if is_request and (wire := self.tripwire) and wire[0] in data:
                     self.tripwire = None
                     wire[1]()
@@ -160,8 +160,8 @@ class MirrorTest(EtcdLikeTest):
     def pair(self, source=ETCD, target=AS_ETCD, nodes=1):
         return self.cluster(source, nodes).start(), self.cluster(target, nodes).start()
 
-    def slow(self, cluster, round_trip=0.03, rate=math.inf):
-        line = SlowLine(cluster, round_trip, rate)
+    def slow(self, cluster, round_trip=0.03):
+        line = SlowLine(cluster, round_trip)
         self.addCleanup(line.close)
         return line
 

@@ -479,14 +479,17 @@ class Limits(StandbyTest):
         source.client().write(delete(b"large"))
         self.assert_exact(source, target)
 
-    def test_a_value_that_takes_longer_than_the_timeout_crosses_slow_lines(self):
+    def test_a_value_that_takes_longer_than_the_timeout_crosses_a_slow_line(self):
         source, target = self.pair()
-        lines = [self.enterContext(contextlib.closing(SlowLine(cluster, 0, rate=100_000))) for cluster in (source, target)]
-        value = os.urandom(300_000)
-        written = source.client().write(put(b"large", value))
-        self.replicator(*lines, "--timeout", "2s")
-        reaches(target, written)
-        self.assertEqual([kv.value for kv in keys_at(target.client(), written)], [value])
+        lines = [self.enterContext(contextlib.closing(SlowLine(target, 0, rate=100_000))) for _ in range(2)]
+        a = source.client()
+        a.write(put(b"large", os.urandom(1_100_000)))
+        # With two endpoints and this time for a dial, a client leaves a silent server after at most 10 s.
+        endpoints = types.SimpleNamespace(urls=lambda: ",".join(line.urls() for line in lines))
+        self.replicator(source, endpoints, "--timeout", "8s", "--dial-timeout", "60ms")
+        eventually(lambda: state(target)["keys"], 2 * PATIENCE)
+        a.write(put(b"later"))  # the step above may arrive although the replicator never gets its answer
+        self.assert_exact(source, target)
 
     def test_a_long_comparison_does_not_make_the_source_look_lost(self):
         source, target = self.pair()

@@ -11,9 +11,7 @@
 namespace quorumd::standby {
 namespace {
 
-/// A slow line may need longer for a step than the timeout. So each repeated call gets twice the time, up to this
-/// factor.
-constexpr int timeout_factor_max = 64;
+constexpr int timeout_factor_max = 256;
 
 bool adds_data(const kv::standby_step& s) {
   return !s.records().empty() || std::holds_alternative<kv::steps::set_leases>(s.what) ||
@@ -65,18 +63,23 @@ std::string standby_client::name() const {
   return side_.options.keyspace.empty() ? all : "the keyspace " + side_.options.keyspace + " at " + all;
 }
 
-coro::task<client::call_result> standby_client::ask(const client::client_body* body, coro::duration timeout) {
-  auto asking = client_->call(*body, now() + timeout, client::client::repeat::idempotent);
+coro::task<client::call_result> standby_client::ask(const client::client_body* body, coro::duration timeout,
+                                                    client::client::repeat how) {
+  auto asking = client_->call(*body, now() + timeout, how);
   client::call_result answer = co_await std::move(asking);
   answered_by_ = client_->server().cluster;
   co_return answer;
 }
 
+/// A slow line may need longer for a step than the timeout, so a call without an answer gets twice the time. While data
+/// is on its way, the server seems silent. The client must not leave it for that once the first attempt has tried all.
 client::call_result standby_client::call(const client::client_body& body, bool needs_space) {
   std::size_t strangers = 0;
   coro::duration timeout = side_.timeout;
   for (bool has_failed = false;;) {
-    client::call_result answer = side_.thread.result_of(side_.loop, ask(&body, timeout));
+    using enum client::client::repeat;
+    const auto how = needs_space && timeout != side_.timeout ? certain : idempotent;
+    client::call_result answer = side_.thread.result_of(side_.loop, ask(&body, timeout, how));
     if (answer.has_value() && expected_ && answered_by_ != expected_) {
       if (++strangers == side_.options.endpoints.size())
         throw failure(name() + " leads to another cluster than the one that the standby follows");
@@ -94,7 +97,8 @@ client::call_result standby_client::call(const client::client_body& body, bool n
       return answer;
     }
     if (!std::exchange(has_failed, true)) tell(answer.error().message() + ". Trying again");
-    timeout = std::min(2 * timeout, timeout_factor_max * side_.timeout);
+    if (answer.error().code() == wire::request_errc::unknown || answer.error().code() == wire::request_errc::timeout)
+      timeout = std::min(2 * timeout, timeout_factor_max * side_.timeout);
     sleep(std::chrono::milliseconds(200));
   }
 }

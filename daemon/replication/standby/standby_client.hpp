@@ -106,7 +106,8 @@ class standby_client {
  private:
   [[nodiscard]] coro::task<void> open();
   [[nodiscard]] coro::task<void> close();
-  [[nodiscard]] coro::task<client::call_result> ask(const client::client_body* body, coro::duration timeout);
+  [[nodiscard]] coro::task<client::call_result> ask(const client::client_body* body, coro::duration timeout,
+                                                    client::client::repeat how);
   [[nodiscard]] static std::string explain(const client::call_error& e);
   kv::step_outcome exchange(const kv::command& c);
   void adopt_report();
