@@ -61,8 +61,8 @@ def shrink_accounts(client: Client) -> None:
     """A standby takes all users and roles in one request. If interrupted workloads have left more, this deletes them."""
     users = [name for name in client.ask("Auth/UserList").users if "-" in name]
     roles = [name for name in client.ask("Auth/RoleList").roles if "-" in name]
-    # A role's name is also in a grant and in a permission.
-    if sum(len(name) + limits.RECORD_BYTES for name in users + 3 * roles) < limits.REQUEST_BYTES:
+    # Each role also has a grant and a permission, with two such names each.
+    if sum(len(name) + limits.RECORD_BYTES for name in users + 5 * roles) < limits.REQUEST_BYTES:
         return
     client.situation.note(f"deletes {len(users)} users and {len(roles)} roles")
     for name in users:
