@@ -52,7 +52,7 @@ class change_feed {
   std::unique_ptr<grpc_line> line_;
   bool has_begun_ = false;
   revision unfinished_;
-  revision last_; ///< of the last event
+  revision last_; ///< the revision of the last event
   std::optional<std::uint64_t> term_;
   /// A new term takes two. At the first, the leader may have made no revision yet.
   int questions_left_ = 0;
