@@ -97,6 +97,7 @@ class SlowLine:
         self.round_trip, self.rate, self.to = round_trip, rate, (cluster.ip, cluster.port)
         self.listener = socket.create_server((cluster.ip, 0))
         self.tripwire = None  # bytes of a request, and a function that runs once before that request passes
+        self.gate = threading.Lock()  # new connections wait while somebody holds it
         threading.Thread(target=self.accept, daemon=True).start()
 
     def urls(self):
@@ -115,6 +116,8 @@ class SlowLine:
                 threading.Thread(target=self.serve, args=(self.listener.accept()[0],), daemon=True).start()
 
     def serve(self, near):
+        with self.gate:
+            pass
         with near, contextlib.suppress(OSError), socket.create_connection(self.to) as far:
             answers = threading.Thread(target=self.carry, args=(far, near, False), daemon=True)
             answers.start()

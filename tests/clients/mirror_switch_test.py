@@ -1,6 +1,7 @@
 """quorumd mirror --until-equal: what "equal" means, and what becomes of leases and locks."""
 
 import concurrent.futures
+import itertools
 import signal
 import threading
 import time
@@ -12,8 +13,6 @@ from mirror_rig import (MARK, MirrorTest, back_up, caught_up, elect_another, key
                         revoke, status)
 
 GRANTING = b"shares_leases"  # in the mark that a switch writes before its grants
-WATCHING = b"\x40\x01"  # a watch with `fragment`
-COUNTING = b"\x48\x01"  # a range with count_only
 ATTACHING = b"\x18\x07\x28\x01"  # a put with lease 7 and ignore_value
 
 
@@ -136,26 +135,50 @@ class Equal(MirrorTest):
         switch(source, target)
         self.assert_equal_sides(source, target)
 
-    def test_events_from_before_a_restore_do_not_get_the_restored_timeline(self):
+    def restore_at_request(self, n, is_compacted):
+        """Whether the mirror got that far. The copy has a key that the restore loses."""
         source, target = self.pair(AS_ETCD, AS_ETCD)
-        source.client().write(put(b"first"))
+        source.client().fill(200, b"z/")  # several pages
+        back_up(source)
+        source.client().write(put(b"lost"))
         first = self.started(source, target)
         caught_up(source, target)
         first.kill()
         first.wait()
-        back_up(source)
-        source.client().write(put(b"lost"))
-        line = self.slow(source, 0)
 
-        def lose_the_key():
-            restore(source)
-            source.client().write(put(b"other"))
-        # The first event causes two reads, and the second one precedes the question for the timeline.
-        line.before(WATCHING, lambda: line.before(COUNTING, lambda: line.before(COUNTING, lose_the_key)))
-        self.started(line, target)
-        eventually(lambda: target.client().pairs().keys() & {b"lost", b"other"})
-        self.assertIsNone(line.tripwire)
-        self.assertNotIn(b"lost", target.client().pairs())
+        def write_more(compacts):
+            a = source.client()
+            for _ in range(4):
+                last = a.write(put(b"more", b"%d" % a.revision()))
+            if compacts:
+                a.compact(last)
+
+        def count(left):
+            if left:
+                return line.before(b"", lambda: count(left - 1))
+            with line.gate:
+                restore(source)
+                write_more(is_compacted)
+            restored.set()
+        write_more(is_compacted)
+        line, restored = self.slow(source, 0), threading.Event()
+        count(n)
+        run(mirror(line, target, "--until-equal"), check=False, timeout=4 * PATIENCE)
+        if line.tripwire:
+            return False
+        if restored.wait(PATIENCE):
+            write_more(True)
+            run(mirror(source, target, "--until-equal"), check=False, timeout=4 * PATIENCE)
+        self.assertIn(b"lost", target.client().pairs(), (n, is_compacted))
+        return True
+
+    def test_a_restore_at_any_request_costs_the_copy_no_key(self):
+        for is_compacted in (True, False):
+            for n in itertools.count(1):
+                if not self.restore_at_request(n, is_compacted):
+                    break
+                self.doCleanups()
+            self.assertGreater(n, 10)
 
     def test_a_restored_target_catches_up(self):
         source, target = self.pair()

@@ -3,6 +3,7 @@
 #include "daemon/replication/engine.hpp"
 #include "daemon/replication/mirror/change_feed.hpp"
 #include "daemon/replication/mirror/replica.hpp"
+#include "daemon/replication/mirror/source_history.hpp"
 #include "daemon/replication/mirror/switchover.hpp"
 
 #include <algorithm>
@@ -103,6 +104,7 @@ class mirroring {
     try {
       copy_.load();
       check_start();
+      history_.guard_calls();
       if (plan_.overwrite) engine_.request_resync();
       for (;; copy_.load())
         if (const auto ended = try_to_end()) return *ended;
@@ -219,11 +221,7 @@ class mirroring {
     const std::uint64_t before = unix_ms(plan_.from);
     const std::int64_t revision = source_.revision();
     looked_ = now();
-    if (has_timelines_) {
-      const auto status = status_of(source_.cluster(), {});
-      has_timelines_ = status && status->has_quorumd_history();
-      timeline_ = has_timelines_ ? status->quorumd_history().timeline() : 0;
-    }
+    history_.refresh();
     engine_.sighted(revision_of(revision), before);
     return revision;
   }
@@ -236,7 +234,8 @@ class mirroring {
   /// id and uses its revisions again, so only the content tells. Once is enough until the source is interrupted.
   void verify() {
     const mark m = *copy_.mark();
-    if (verified_ == source_.cluster().interruptions() || m.state == phase::copying) return;
+    const std::uint64_t interruptions = source_.cluster().interruptions();
+    if (verified_ == interruptions || m.state == phase::copying) return;
     std::int64_t at = m.revision;
     try {
       source_.revision(at);
@@ -244,7 +243,7 @@ class mirroring {
       if (!why.lacks_history) throw;
       at = look(); // keys that have not changed since the mark can still be checked
     }
-    const bool may_have_lost_keys = at != m.revision && !has_in_its_past(m);
+    const bool may_have_lost_keys = at != m.revision && !history_.includes(m.timeline, m.revision);
     for (pair_walk p(source_, at, copy_.keys(), copy_.revision()); !p.done(); p.next()) {
       const auto* wanted = p.wanted();
       // A later key is a client's. The next write objects to that.
@@ -257,13 +256,7 @@ class mirroring {
       if (is_known && !may_be_gone && !p.has_same_value())
         throw differs_at(copy_.keys().prefix() + std::string(p.name()));
     }
-    verified_ = source_.cluster().interruptions();
-  }
-
-  /// Only quorumd can tell.
-  bool has_in_its_past(const mark& m) {
-    const auto status = status_of(source_.cluster(), {kv::timeline_id(m.timeline), revision_of(m.revision)});
-    return status && status->quorumd_history().has_point();
+    verified_ = interruptions;
   }
 
   /// Makes the copy equal to one revision, without leases. It writes only the differences.
@@ -295,7 +288,6 @@ class mirroring {
     const std::int64_t from = copied();
     if (!feed_) {
       feed_.emplace(source_, from);
-      fed_since_ = source_.cluster().interruptions();
       moved_ = now();
     }
     if (read_feed(plan_.until_equal ? 20ms : 500ms)) return std::nullopt;
@@ -346,10 +338,8 @@ class mirroring {
     if (now() - looked_ > 1s) look();
     while (engine_.gather(limits()) && read_feed(0s)) {
     }
-    if (has_timelines_ && feed_ && feed_->needs_timeline()) feed_->note_timeline(revision_of(look()));
+    if (history_.has_timelines() && feed_ && feed_->needs_timeline()) feed_->note_timeline(revision_of(look()));
     verify();
-    // The source may have been restored since these events, and then they are not in the timeline of the last look.
-    if (feed_ && source_.cluster().interruptions() != fed_since_) throw start_over{};
     commit();
     moved_ = now();
     watch_patience_ = plan_.from.timeout;
@@ -361,7 +351,7 @@ class mirroring {
     if (!copy_.fits(changes.size(), changes.bytes())) shrink(changes, revision);
     for (const auto& [name, c] : changes.changes()) copy_.stage(name, c);
     const std::uint64_t ms = as_of.value_or(copy_.mark() ? copy_.mark()->unix_ms : 0);
-    copy_.commit({.state = phase::following, .revision = revision, .unix_ms = ms, .timeline = timeline_});
+    copy_.commit({.state = phase::following, .revision = revision, .unix_ms = ms, .timeline = history_.timeline()});
     engine_.written();
   }
 
@@ -385,16 +375,14 @@ class mirroring {
   const plan& plan_;
   key_span source_{plan_.from};
   const std::uint64_t identity_ = source_.identity();
+  source_history history_{source_};
   replica copy_{plan_.to, identity_, plan_.overwrite};
   std::optional<switchover> switch_;
   engine engine_{replication::oversized::write};
   std::optional<change_feed> feed_;
-  std::uint64_t fed_since_ = 0;           ///< the source's interruptions when the feed began
   std::optional<std::uint64_t> verified_; ///< the source's interruptions when the copy was last known to be right
   coro::time_point moved_;                ///< when the copy last advanced, or was up to date
   coro::time_point looked_;
-  bool has_timelines_ = true;  ///< until the source shows that it has none
-  std::uint64_t timeline_ = 0; ///< the source's at the last look
   coro::time_point next_scan_;
   coro::duration watch_patience_ = plan_.from.timeout;
   /// A switch counts as abandoned if its mark stands still for so long. It doubles, in case the switch was only slow.

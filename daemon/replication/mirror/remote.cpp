@@ -1,7 +1,10 @@
 #include "daemon/replication/mirror/remote.hpp"
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
 namespace quorumd::mirror {
 
@@ -116,6 +119,16 @@ grpc_status remote::attempt(const char* method, const MessageLite& request, Mess
 }
 
 std::vector<grpc_reply> remote::attempt_bodies(const char* method, const std::vector<std::string>& bodies) {
+  const std::uint64_t interruptions = interruptions_;
+  std::vector<grpc_reply> replies = insist(method, bodies);
+  if (interruptions_ == interruptions || !after_interruption_ || is_after_interruption_) return replies;
+  is_after_interruption_ = true;
+  const absl::Cleanup ends = [this] { is_after_interruption_ = false; };
+  after_interruption_(std::exchange(shown_, {}));
+  return replies;
+}
+
+std::vector<grpc_reply> remote::insist(const char* method, const std::vector<std::string>& bodies) {
   const coro::time_point began = side_.loop.now();
   patience_ = side_.timeout;
   std::vector<grpc_reply> replies(bodies.size());
@@ -161,6 +174,7 @@ void remote::check(const grpc_status& s, const pb::ResponseHeader& h) {
   if (s.code != grpc_code::ok) throw failure(name() + ": " + s.text);
   if (cluster_ == 0) cluster_ = h.cluster_id();
   if (h.cluster_id() != cluster_) throw failure(name() + belongs_to_another);
+  shown_ = {std::max(shown_.revision, h.revision()), std::max(shown_.term, h.raft_term())};
 }
 
 std::optional<pb::StatusResponse> status_of(remote& cluster, kv::history_point point) {

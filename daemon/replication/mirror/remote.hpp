@@ -5,6 +5,7 @@
 
 #include "rpc.pb.h"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -83,6 +84,16 @@ class remote {
   /// The next call accepts any cluster.
   void forget_cluster();
 
+  /// The highest figures in the cluster's answers.
+  struct progress {
+    std::int64_t revision = 0;
+    std::uint64_t term = 0;
+  };
+  [[nodiscard]] progress shown() const { return shown_; }
+  /// A call that had to be repeated runs this before it returns, with the progress until then. shown() begins anew. The
+  /// function may throw, and make calls, which do not run it again.
+  void after_interruption(std::function<void(progress)> f) { after_interruption_ = std::move(f); }
+
   /// Returns only outcomes that another attempt would not change.
   [[nodiscard]] grpc_status attempt(const char* method, const google::protobuf::MessageLite& request,
                                     google::protobuf::MessageLite& answer);
@@ -123,6 +134,7 @@ class remote {
   [[nodiscard]] const coro::endpoint& endpoint() const { return side_.endpoints[turn_ % side_.endpoints.size()]; }
   [[nodiscard]] std::unique_ptr<grpc_line> dial() const;
   [[nodiscard]] grpc_status connect();
+  [[nodiscard]] std::vector<grpc_reply> insist(const char* method, const std::vector<std::string>& bodies);
   [[nodiscard]] grpc_status log_in();
   /// The answer: whether the server belongs to the expected cluster.
   [[nodiscard]] outcome<bool> ask_identity(grpc_line& line, const std::string& token) const;
@@ -136,6 +148,9 @@ class remote {
   std::string token_;
   coro::duration patience_ = side_.timeout;
   std::uint64_t cluster_ = 0;
+  progress shown_;
+  std::function<void(progress)> after_interruption_;
+  bool is_after_interruption_ = false; ///< that function runs
   std::optional<cluster_identity> expected_;
   std::set<std::size_t> strangers_;                            ///< the endpoints whose last connection led elsewhere
   std::optional<std::pair<std::size_t, grpc_status>> refusal_; ///< the turn and status of a refused log-in
