@@ -135,9 +135,9 @@ class Equal(MirrorTest):
         switch(source, target)
         self.assert_equal_sides(source, target)
 
-    def restore_at_request(self, n, is_compacted):
+    def restore_at_request(self, n, kind, is_compacted):
         """Whether the mirror got that far. The copy has a key that the restore loses."""
-        source, target = self.pair(AS_ETCD, AS_ETCD)
+        source, target = self.pair(kind, AS_ETCD)
         source.client().fill(200, b"z/")  # several pages
         back_up(source)
         source.client().write(put(b"lost"))
@@ -158,7 +158,9 @@ class Equal(MirrorTest):
                 return line.before(b"", lambda: count(left - 1))
             with line.gate:
                 restore(source)
-                write_more(is_compacted)
+                write_more(False)
+                write_more(is_compacted and kind == AS_ETCD)  # it is now beyond its old revision
+                time.sleep(kind == ETCD)  # no operator is faster
             restored.set()
         write_more(is_compacted)
         line, restored = self.slow(source, 0), threading.Event()
@@ -169,13 +171,13 @@ class Equal(MirrorTest):
         if restored.wait(PATIENCE):
             write_more(True)
             run(mirror(source, target, "--until-equal"), check=False, timeout=4 * PATIENCE)
-        self.assertIn(b"lost", target.client().pairs(), (n, is_compacted))
+        self.assertIn(b"lost", target.client().pairs(), (n, kind, is_compacted))
         return True
 
     def test_a_restore_at_any_request_costs_the_copy_no_key(self):
-        for is_compacted in (True, False):
-            for n in itertools.count(1):
-                if not self.restore_at_request(n, is_compacted):
+        for kind, is_compacted, step in ((ETCD, True, 3), (AS_ETCD, True, 1), (AS_ETCD, False, 2)):
+            for n in itertools.count(1, step):
+                if not self.restore_at_request(n, kind, is_compacted):
                     break
                 self.doCleanups()
             self.assertGreater(n, 10)

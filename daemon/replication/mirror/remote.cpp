@@ -174,7 +174,7 @@ void remote::check(const grpc_status& s, const pb::ResponseHeader& h) {
   if (s.code != grpc_code::ok) throw failure(name() + ": " + s.text);
   if (cluster_ == 0) cluster_ = h.cluster_id();
   if (h.cluster_id() != cluster_) throw failure(name() + belongs_to_another);
-  shown_ = {std::max(shown_.revision, h.revision()), std::max(shown_.term, h.raft_term())};
+  shown_ = {std::max(shown_.revision, h.revision()), std::max(shown_.term, h.raft_term()), side_.loop.now()};
 }
 
 std::optional<pb::StatusResponse> status_of(remote& cluster, kv::history_point point) {

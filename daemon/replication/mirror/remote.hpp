@@ -88,6 +88,7 @@ class remote {
   struct progress {
     std::int64_t revision = 0;
     std::uint64_t term = 0;
+    coro::time_point answered{};
   };
   [[nodiscard]] progress shown() const { return shown_; }
   /// A call that had to be repeated runs this before it returns, with the progress until then. shown() begins anew. The

@@ -2,6 +2,8 @@
 
 #include "daemon/replication/mirror/change_feed.hpp"
 
+#include <chrono>
+
 namespace quorumd::mirror {
 
 void source_history::guard_calls() {
@@ -29,7 +31,10 @@ bool source_history::includes(std::uint64_t timeline, std::int64_t revision) {
 bool source_history::continues(remote::progress before) {
   const std::int64_t latest = source_.revision();
   if (timeline_ != 0) return includes(timeline_, before.revision);
-  return latest >= before.revision && source_.cluster().shown().term == before.term;
+  // A restored etcd can reach the same term and revision, but its restore takes time.
+  constexpr auto silence_max = std::chrono::seconds(1);
+  const remote::progress after = source_.cluster().shown();
+  return after.answered - before.answered < silence_max && latest >= before.revision && after.term == before.term;
 }
 
 } // namespace quorumd::mirror

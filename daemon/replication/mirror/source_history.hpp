@@ -16,7 +16,7 @@ class source_history {
   ~source_history();
 
   /// From now on, a call that was interrupted throws start_over unless the source still has all that it showed before.
-  /// quorumd's timelines prove that. etcd has none, so it must have the same term, and no lower revision.
+  /// quorumd's timelines prove that. etcd has none, so any sign of a restart counts as a restore.
   void guard_calls();
 
   /// Asks for the present timeline. Make a linearizable read first.
