@@ -20,11 +20,11 @@ foreach(client advice advisories as_etcd certificates console differential etcd3
 endforeach()
 # These need time on a busy machine.
 set_tests_properties(clients/as_etcd clients/backups clients/console clients/hotstuff clients/mirror clients/mirror_random
-  clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
+  clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
   clients/archive clients/archive_rollback clients/runbooks clients/standby clients/starts
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/archive_s3_mocks clients/hotstuff_uplinks clients/leadership PROPERTIES TIMEOUT 900)
-set_tests_properties(clients/helm PROPERTIES TIMEOUT 2400)
+set_tests_properties(clients/helm clients/mirror_switch PROPERTIES TIMEOUT 2400)
 if(NOT QUORUMD_SANITIZE)
   set_property(TEST clients/advice clients/archive clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
 endif()

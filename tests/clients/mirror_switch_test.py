@@ -230,6 +230,76 @@ class Equal(MirrorTest):
             self.assertEqual(mark_of(b)[1::2], ["revision", "whole_at", "unix_ms", "keys", "source", "write"])
 
 
+class UnfinishedCopy(MirrorTest):
+    """The keys a/… are in the first part of a copy, and the keys z/… in a part that is never written."""
+
+    def interrupted(self, kind, had_copy):
+        """The source has a backup. The copy has writes that the backup lacks, and has missed others."""
+        source, target = self.pair(kind, AS_ETCD)
+        a = source.client()
+        a.write(put(b"a/changed", b"old"), put(b"z/changed", b"old"), put(b"z/deleted"))
+        back_up(source)
+        a = source.client()
+        if had_copy:
+            a.write(put(b"z/changed", b"new"), put(b"z/added"))
+            running = self.started(source, target)
+            caught_up(source, target)
+            running.kill()
+            running.wait()
+        a.write(put(b"a/changed", b"new"), put(b"a/added"))
+        for n in range(20):
+            last = a.write(put(b"m/%02d" % n, b"v" * 300_000))
+        if had_copy:
+            a.compact(last)
+        line = self.slow(target, 0)
+        with line.gate:
+            running = self.started(source, line)
+            line.before(b"m/12", running.kill)
+        running.wait(4 * PATIENCE)
+        self.assertEqual(status(source, target)["state"], "copying")
+        self.assertIn(b"a/added", target.client().pairs())
+        return source, target
+
+    def test_a_restore_costs_it_no_key(self):
+        """Clients repeat all lost writes but one, so that only this one shows the restore."""
+        writes = {b"a/changed": b"new", b"a/added": b"", b"z/changed": b"new", b"z/added": b""}
+        for kind, is_compacted, lost in itertools.product((ETCD, AS_ETCD), (False, True), [None, *writes]):
+            with self.subTest(kind=kind, is_compacted=is_compacted, lost=lost):
+                source, target = self.interrupted(kind, had_copy=lost is not None and lost.startswith(b"z/"))
+                held, reached = target.client().pairs(), source.client().revision()
+                restore(source)
+                a = source.client()
+                if lost is not None:
+                    for folder in (b"z/", b"a/") if lost.startswith(b"z/") else (b"a/",):
+                        a.write(*(put(key, value) for key, value in writes.items() if key != lost and key.startswith(folder)))
+                    for n in range(20):
+                        a.write(put(b"m/%02d" % n, b"v" * 300_000))
+                    self.assertEqual(a.revision(), reached)
+                if is_compacted:
+                    a.compact(a.write(put(b"later")))
+                self.refuses(mirror(source, target, "--until-equal"), 2, "gone back" if lost is None else f"key {lost.decode()}")
+                self.assertTrue(target.client().pairs() == held)
+                switch(source, target, "--overwrite")
+                self.assert_equal_sides(source, target)
+            self.doCleanups()
+
+    def test_it_continues_after_the_source_has_changed(self):
+        for kind, had_copy, is_compacted in itertools.product((ETCD, AS_ETCD), (False, True), (False, True)):
+            with self.subTest(kind=kind, had_copy=had_copy, is_compacted=is_compacted):
+                source, target = self.interrupted(kind, had_copy)
+                a = source.client()
+                a.write(put(b"a/changed", b"newer"), put(b"z/changed", b"newer"), put(b"a/later"))
+                if kind == AS_ETCD or not is_compacted:  # etcd cannot prove a compacted deletion
+                    a.write(delete(b"a/added"))
+                if kind == AS_ETCD or not had_copy:
+                    a.write(delete(b"z/deleted"))
+                if is_compacted:
+                    a.compact(a.write(put(b"later")))
+                switch(source, target)
+                self.assert_equal_sides(source, target)
+            self.doCleanups()
+
+
 class Leases(MirrorTest):
     def locked(self, *kinds):
         """A lock whose holder has the last name."""

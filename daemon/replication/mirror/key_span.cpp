@@ -33,6 +33,16 @@ std::int64_t key_span::revision(std::int64_t readable) {
   return cluster_.call<pb::RangeResponse>("KV/Range", r).header().revision();
 }
 
+bool key_span::is_readable(std::int64_t at) {
+  try {
+    revision(at);
+    return true;
+  } catch (const start_over& why) {
+    if (!why.lacks_history) throw;
+    return false;
+  }
+}
+
 std::int64_t key_span::count(const std::string& key, const std::string& end, std::int64_t at) {
   pb::RangeRequest r;
   r.set_key(key);

@@ -24,6 +24,8 @@ class key_span {
 
   /// The cluster's revision now. Throws start_over if `readable` is compacted.
   std::int64_t revision(std::int64_t readable = 0);
+  /// False if the cluster has compacted that revision.
+  [[nodiscard]] bool is_readable(std::int64_t at);
   /// A hash of the cluster's id and the prefix. A restored cluster may have the same one.
   [[nodiscard]] std::uint64_t identity();
   /// Revision 0 is the current one.
@@ -85,6 +87,7 @@ class pair_walk {
   pair_walk(key_span& source, std::int64_t source_at, key_span& copy, std::int64_t copy_at);
 
   [[nodiscard]] bool done() const { return wanted_.done() && there_.done(); }
+  [[nodiscard]] bool copy_is_done() const { return there_.done(); }
   [[nodiscard]] std::string_view name() const { return order_ <= 0 ? wanted_.name() : there_.name(); }
   /// The key in the source, and in the copy. Null if that side lacks it.
   [[nodiscard]] const mvccpb::KeyValue* wanted() const { return order_ <= 0 ? &wanted_.pair() : nullptr; }

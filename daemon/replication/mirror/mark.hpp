@@ -2,6 +2,7 @@
 
 #include "daemon/kv/command.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -24,6 +25,12 @@ struct mark {
     equal,     ///< a mirror ended here
     leased,    ///< likewise, and the copy's keys now expire by themselves
   };
+  /// The origin of the keys that an unfinished copy has written. The others are still those of `revision`.
+  struct written_parts {
+    std::int64_t after = 0; ///< the target's revision before the first part
+    std::int64_t first = 0; ///< the source's revision that the parts show, as long as it is not compacted
+    std::int64_t last = 0;  ///< the source's revision of the latest part
+  };
   phase state = phase::copying;
   std::uint64_t source = 0;   ///< a hash of the source's cluster id and prefix
   std::int64_t revision = 0;  ///< the source's
@@ -31,12 +38,15 @@ struct mark {
   std::uint64_t unix_ms = 0;  ///< the source had no later revision then
   std::int64_t keys = 0;      ///< counted at the end
   std::uint64_t write = 0;    ///< random. With it a mirror recognises a write of its own whose answer was lost
-  std::uint64_t timeline = 0; ///< a kv::timeline_id of the source, from about the time of `revision`; 0: it has none
-  /// The target may have leases of the source already. Only marks with this flag, a timeline or the phase `switching`
-  /// are unknown to earlier versions.
+  std::uint64_t timeline = 0; ///< a kv::timeline_id of the source, from about the time of latest(); 0: it has none
+  std::optional<written_parts> parts{}; ///< only while copying
+  /// The target may have leases of the source already. Only marks with this flag, a timeline, parts or the phase
+  /// `switching` are unknown to earlier versions.
   bool shares_leases = false;
 
   [[nodiscard]] bool has_ended() const { return state >= phase::equal; }
+  /// The source's highest revision that a key of the copy may come from.
+  [[nodiscard]] std::int64_t latest() const { return std::max(revision, parts ? parts->last : 0); }
   [[nodiscard]] const char* state_name() const;
   [[nodiscard]] std::string text() const;
   [[nodiscard]] static std::optional<mark> parse(const std::string& text);

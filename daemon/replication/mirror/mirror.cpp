@@ -5,6 +5,7 @@
 #include "daemon/replication/mirror/replica.hpp"
 #include "daemon/replication/mirror/source_history.hpp"
 #include "daemon/replication/mirror/switchover.hpp"
+#include "daemon/replication/mirror/verification.hpp"
 
 #include <algorithm>
 #include <set>
@@ -227,43 +228,31 @@ class mirroring {
   }
 
   void check_revision(std::int64_t revision) const {
-    if (revision < copied()) throw objection{gone_back};
+    if (revision < copy_.mark()->latest()) throw objection{gone_back};
   }
 
-  /// Checks that the copy is the revision that its mark names. A source that was restored from a backup has the same
-  /// id and uses its revisions again, so only the content tells. Once is enough until the source is interrupted.
+  /// Once is enough until the source is interrupted.
   void verify() {
-    const mark m = *copy_.mark();
     const std::uint64_t interruptions = source_.cluster().interruptions();
-    if (verified_ == interruptions || m.state == phase::copying) return;
-    std::int64_t at = m.revision;
-    try {
-      source_.revision(at);
-    } catch (const start_over& why) {
-      if (!why.lacks_history) throw;
-      at = look(); // keys that have not changed since the mark can still be checked
-    }
-    const bool may_have_lost_keys = at != m.revision && !history_.includes(m.timeline, m.revision);
-    for (pair_walk p(source_, at, copy_.keys(), copy_.revision()); !p.done(); p.next()) {
-      const auto* wanted = p.wanted();
-      // A later key is a client's. The next write objects to that.
-      if (wanted == nullptr && may_have_lost_keys && p.there()->mod_revision() <= copy_.marked_at())
-        throw objection{"the source lacks the copy's key " + copy_.keys().prefix() + std::string(p.name()) +
-                        ", and has compacted its history. Either it was deleted, or the source was restored from a "
-                        "backup and the copy holds the only version"};
-      const bool is_known = at == m.revision || (wanted != nullptr && wanted->mod_revision() <= m.revision);
-      const bool may_be_gone = m.state == phase::switching && p.there() == nullptr && wanted->lease() != 0;
-      if (is_known && !may_be_gone && !p.has_same_value())
-        throw differs_at(copy_.keys().prefix() + std::string(p.name()));
-    }
+    if (verified_ == interruptions) return;
+    mirror::verify(copy_, source_, history_);
     verified_ = interruptions;
+  }
+
+  /// An unfinished copy stays with its revision if it can. Otherwise nobody could tell where its keys come from.
+  std::int64_t revision_to_copy() {
+    const std::int64_t latest = look();
+    const auto& m = copy_.mark();
+    const bool is_unfinished = m && m->source == identity_ && m->parts && m->parts->first <= latest;
+    return is_unfinished && source_.is_readable(m->parts->first) ? m->parts->first : latest;
   }
 
   /// Makes the copy equal to one revision, without leases. It writes only the differences.
   void compare() {
-    const std::int64_t revision = look();
-    const std::uint64_t interruptions = source_.cluster().interruptions();
+    const std::int64_t revision = revision_to_copy();
+    verified_ = source_.cluster().interruptions(); // the copy is verified, empty, or may be overwritten
     plan_.from.tell("comparing all keys with revision " + std::to_string(revision) + " of the source");
+    copy_.aim_at(revision, history_.timeline());
     std::uint64_t differences = 0;
     // The target's pages are current ones. This mirror writes only keys that the walk has passed.
     for (pair_walk p(source_, revision, copy_.keys(), 0); !p.done(); p.next()) {
@@ -279,7 +268,6 @@ class mirroring {
     }
     engine_.resynced({}, revision_of(revision));
     commit();
-    verified_ = interruptions;
     plan_.from.tell("the copy is whole after " + std::to_string(differences) + " changes");
   }
 
@@ -349,6 +337,7 @@ class mirroring {
     auto [changes, at, as_of] = engine_.take();
     const auto revision = static_cast<std::int64_t>(at.value());
     if (!copy_.fits(changes.size(), changes.bytes())) shrink(changes, revision);
+    copy_.aim_at(revision, history_.timeline());
     for (const auto& [name, c] : changes.changes()) copy_.stage(name, c);
     const std::uint64_t ms = as_of.value_or(copy_.mark() ? copy_.mark()->unix_ms : 0);
     copy_.commit({.state = phase::following, .revision = revision, .unix_ms = ms, .timeline = history_.timeline()});
@@ -403,9 +392,9 @@ standing status(const plan& p) {
   if (!copy.mark() || copy.mark()->source != identity)
     throw failure("the target has no copy of these keys. Use the same options as for the mirror");
   standing s{.mark = *copy.mark(), .source_revision = source.revision()};
-  if (s.source_revision < s.mark.revision)
+  if (s.source_revision < s.mark.latest())
     throw failure(std::string(gone_back) + ": it has " + std::to_string(s.source_revision) + ", and the copy has " +
-                  std::to_string(s.mark.revision));
+                  std::to_string(s.mark.latest()));
   if (s.mark.has_ended() && s.source_revision == s.mark.revision) s.is_equal = is_still_equal(source, copy);
   if (s.source_revision != s.mark.revision)
     s.lag_seconds = static_cast<double>(std::max(unix_ms(p.from), s.mark.unix_ms) - s.mark.unix_ms) / 1000;

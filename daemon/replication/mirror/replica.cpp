@@ -1,5 +1,6 @@
 #include "daemon/replication/mirror/replica.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "coro/entropy.hpp"
 
 #include <algorithm>
@@ -108,6 +109,13 @@ void replica::flush(mark::phase between) {
   mirror::mark next = mark_.value_or(mirror::mark());
   if (next.state == mark::phase::following || next.has_ended()) next.whole_at = marked_at_;
   if (next.source != source_) next.revision = 0;
+  if (between == mark::phase::copying) {
+    QUORUMD_INVARIANT(aim_.revision > 0, "the parts of a copy come from a known revision");
+    if (!next.parts || next.source != source_) next.parts = {.after = revision_, .first = aim_.revision};
+    next.parts->first = std::min(next.parts->first, aim_.revision); // --overwrite may go back
+    next.parts->last = aim_.revision;
+    next.timeline = aim_.timeline;
+  }
   next.state = between;
   commit(next);
 }

@@ -52,6 +52,8 @@ class replica {
   [[nodiscard]] bool fits_in_order(std::size_t changes, std::size_t bytes) const { return fits(2 * changes, bytes); }
   /// Whether a deletion of this range of names would spare all marks.
   [[nodiscard]] bool may_erase(const std::string& first, const std::string& last) const;
+  /// The changes that are staged from now on come from that revision of the source.
+  void aim_at(std::int64_t revision, std::uint64_t timeline) { aim_ = {revision, timeline}; }
   /// Adds a change to the next transaction. If that is full, it is flushed first.
   void stage(std::string name, change c, mark::phase between = mark::phase::copying);
   /// Writes the staged changes, and marks the copy as being between two states.
@@ -62,6 +64,10 @@ class replica {
   void commit_in_order(std::span<const delta> steps);
 
  private:
+  struct aim {
+    std::int64_t revision = 0;
+    std::uint64_t timeline = 0;
+  };
   struct round {
     std::size_t sent = 0;
     std::size_t applied = 0;
@@ -96,6 +102,7 @@ class replica {
   coro::time_point next_scan_;
 
   delta staged_;
+  aim aim_;
   replication::delta_limits limits_;
 };
 

@@ -69,7 +69,8 @@ void switchover::claim() {
 }
 
 void switchover::give_up() {
-  copy_.commit({.state = phase::following, .revision = copy_.mark()->revision, .unix_ms = copy_.mark()->unix_ms});
+  const mark& m = *copy_.mark();
+  copy_.commit({.state = phase::following, .revision = m.revision, .unix_ms = m.unix_ms, .timeline = m.timeline});
 }
 
 void switchover::pulse() {
