@@ -251,14 +251,59 @@ class UnfinishedCopy(MirrorTest):
             last = a.write(put(b"m/%02d" % n, b"v" * 300_000))
         if had_copy:
             a.compact(last)
-        line = self.slow(target, 0)
-        with line.gate:
-            running = self.started(source, line)
-            line.before(b"m/12", running.kill)
-        running.wait(4 * PATIENCE)
+        self.copy_until(b"m/12", source, target)
         self.assertEqual(status(source, target)["state"], "copying")
         self.assertIn(b"a/added", target.client().pairs())
         return source, target
+
+    def copy_until(self, key, source, target):
+        line = self.slow(target, 0)
+        with line.gate:
+            running = self.started(source, line)
+            line.before(key, running.kill)
+        self.assertLess(running.wait(4 * PATIENCE), 0)
+
+    def test_it_knows_the_parts_after_a_compaction_too(self):
+        source, target = self.interrupted(ETCD, had_copy=False)
+        a = source.client()
+        for n in range(20, 40):
+            a.write(put(b"m/%02d" % n, b"v" * 300_000))
+        a.compact(a.write(put(b"a/changed", b"in the backup")))
+        back_up(source)
+        source.client().write(put(b"a/changed", b"lost"))
+        self.copy_until(b"m/32", source, target)
+        restore(source)
+        source.client().write(put(b"other"))
+        self.refuses(mirror(source, target, "--until-equal"), 2, "key a/changed differs")
+
+    def test_timelines_protect_a_key_that_the_restored_source_has_written_again(self):
+        source, target = self.interrupted(AS_ETCD, had_copy=False)
+        reached = source.client().revision()
+        restore(source)
+        a = source.client()
+        while a.write(put(b"a/changed", b"again")) <= reached:
+            pass
+        a.compact(a.revision())
+        a.compact(a.write(put(b"a/added")))
+        self.refuses(mirror(source, target, "--until-equal"), 2, "key a/changed differs")
+
+    def test_it_has_a_lag_when_it_is_whole_at_an_old_revision(self):
+        source, target = self.interrupted(AS_ETCD, had_copy=False)
+        source.client().write(put(b"later/1"))
+        self.copy_until(b"later/1", source, target)
+        self.assertLess(status(source, target)["lag_seconds"], 3600)
+
+    def test_a_read_that_always_exceeds_the_timeout_does_not_hold_it_up_for_ever(self):
+        source, target = self.pair()
+        source.client().fill(20, b"m/")
+        line = self.slow(source, 0)
+
+        def delay():
+            line.before(b"m/0000015\0", delay)  # the second page
+            time.sleep(1.3)
+        line.before(b"m/0000015\0", delay)
+        switch(line, target, "--timeout=1s")
+        self.assert_equal_sides(source, target)
 
     def test_a_restore_costs_it_no_key(self):
         """Clients repeat all lost writes but one, so that only this one shows the restore."""
@@ -289,11 +334,10 @@ class UnfinishedCopy(MirrorTest):
                 source, target = self.interrupted(kind, had_copy)
                 a = source.client()
                 a.write(put(b"a/changed", b"newer"), put(b"z/changed", b"newer"), put(b"a/later"))
-                if kind == AS_ETCD or not is_compacted:  # etcd cannot prove a compacted deletion
-                    a.write(delete(b"a/added"))
-                if kind == AS_ETCD or not had_copy:
-                    a.write(delete(b"z/deleted"))
-                if is_compacted:
+                if is_compacted and kind == ETCD:  # it cannot prove a compacted deletion
+                    a.compact(a.write(put(b"later")))
+                a.write(delete(b"a/added"), delete(b"z/deleted"))
+                if is_compacted and kind == AS_ETCD:
                     a.compact(a.write(put(b"later")))
                 switch(source, target)
                 self.assert_equal_sides(source, target)

@@ -9,7 +9,7 @@ namespace {
 constexpr std::array phase_names{"copying", "following", "switching", "equal", "leased"};
 constexpr std::string_view shares_leases_word = " shares_leases";
 constexpr std::string_view timeline_word = " timeline ";
-constexpr std::string_view parts_word = " parts after ";
+constexpr std::string_view parts_word = " parts ";
 } // namespace
 
 const char* mark::state_name() const {
@@ -22,7 +22,8 @@ std::string mark::text() const {
       << keys << " source " << source << " write " << write;
   if (timeline != 0) out << timeline_word << timeline;
   if (parts && state == phase::copying)
-    out << parts_word << parts->after << " first " << parts->first << " last " << parts->last;
+    out << parts_word << parts->first.after << ' ' << parts->first.revision << ' ' << parts->last.after << ' '
+        << parts->last.revision;
   if (shares_leases && !has_ended()) out << shares_leases_word;
   return out.str();
 }
@@ -37,8 +38,9 @@ std::optional<mark> mark::parse(const std::string& text) {
     std::istringstream(text.substr(at + timeline_word.size())) >> m.timeline;
   if (const std::size_t at = text.find(parts_word); at != std::string::npos) {
     written_parts& p = m.parts.emplace();
-    std::istringstream(text.substr(at + parts_word.size())) >> p.after >> name >> p.first >> name >> p.last;
-    if (p.first <= 0 || p.last < p.first) return std::nullopt;
+    std::istringstream(text.substr(at + parts_word.size())) >> p.first.after >> p.first.revision >> p.last.after >>
+        p.last.revision;
+    if (p.first.revision <= 0 || p.last.revision <= 0) return std::nullopt;
   }
   const auto known = std::find(phase_names.begin(), phase_names.end(), state);
   if (known == phase_names.end()) return std::nullopt;

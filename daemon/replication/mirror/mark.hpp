@@ -25,17 +25,22 @@ struct mark {
     equal,     ///< a mirror ended here
     leased,    ///< likewise, and the copy's keys now expire by themselves
   };
-  /// The origin of the keys that an unfinished copy has written. The others are still those of `revision`.
+  /// The keys that an unfinished copy has written after a revision of the target come from a revision of the source.
+  struct origin {
+    std::int64_t after = 0;
+    std::int64_t revision = 0;
+  };
+  /// A copy turns to a later revision only if the source has compacted its last one. Older keys are those of
+  /// `revision`.
   struct written_parts {
-    std::int64_t after = 0; ///< the target's revision before the first part
-    std::int64_t first = 0; ///< the source's revision that the parts show, as long as it is not compacted
-    std::int64_t last = 0;  ///< the source's revision of the latest part
+    origin first;
+    origin last;
   };
   phase state = phase::copying;
   std::uint64_t source = 0;   ///< a hash of the source's cluster id and prefix
   std::int64_t revision = 0;  ///< the source's
   std::int64_t whole_at = 0;  ///< while copying or switching: the target's revision that shows it; 0: none does
-  std::uint64_t unix_ms = 0;  ///< the source had no later revision then
+  std::uint64_t unix_ms = 0;  ///< the source had no later revision then; in a first copy, none after its first parts
   std::int64_t keys = 0;      ///< counted at the end
   std::uint64_t write = 0;    ///< random. With it a mirror recognises a write of its own whose answer was lost
   std::uint64_t timeline = 0; ///< a kv::timeline_id of the source, from about the time of latest(); 0: it has none
@@ -46,7 +51,9 @@ struct mark {
 
   [[nodiscard]] bool has_ended() const { return state >= phase::equal; }
   /// The source's highest revision that a key of the copy may come from.
-  [[nodiscard]] std::int64_t latest() const { return std::max(revision, parts ? parts->last : 0); }
+  [[nodiscard]] std::int64_t latest() const {
+    return parts ? std::max({revision, parts->first.revision, parts->last.revision}) : revision;
+  }
   [[nodiscard]] const char* state_name() const;
   [[nodiscard]] std::string text() const;
   [[nodiscard]] static std::optional<mark> parse(const std::string& text);

@@ -243,16 +243,17 @@ class mirroring {
   std::int64_t revision_to_copy() {
     const std::int64_t latest = look();
     const auto& m = copy_.mark();
-    const bool is_unfinished = m && m->source == identity_ && m->parts && m->parts->first <= latest;
-    return is_unfinished && source_.is_readable(m->parts->first) ? m->parts->first : latest;
+    const bool is_unfinished = m && m->source == identity_ && m->parts && m->parts->last.revision <= latest;
+    return is_unfinished && source_.is_readable(m->parts->last.revision) ? m->parts->last.revision : latest;
   }
 
   /// Makes the copy equal to one revision, without leases. It writes only the differences.
   void compare() {
+    const std::uint64_t began = unix_ms(plan_.from);
     const std::int64_t revision = revision_to_copy();
     verified_ = source_.cluster().interruptions(); // the copy is verified, empty, or may be overwritten
     plan_.from.tell("comparing all keys with revision " + std::to_string(revision) + " of the source");
-    copy_.aim_at(revision, history_.timeline());
+    copy_.aim_at({.revision = revision, .timeline = history_.timeline(), .unix_ms = began});
     std::uint64_t differences = 0;
     // The target's pages are current ones. This mirror writes only keys that the walk has passed.
     for (pair_walk p(source_, revision, copy_.keys(), 0); !p.done(); p.next()) {
@@ -337,9 +338,9 @@ class mirroring {
     auto [changes, at, as_of] = engine_.take();
     const auto revision = static_cast<std::int64_t>(at.value());
     if (!copy_.fits(changes.size(), changes.bytes())) shrink(changes, revision);
-    copy_.aim_at(revision, history_.timeline());
-    for (const auto& [name, c] : changes.changes()) copy_.stage(name, c);
     const std::uint64_t ms = as_of.value_or(copy_.mark() ? copy_.mark()->unix_ms : 0);
+    copy_.aim_at({.revision = revision, .timeline = history_.timeline(), .unix_ms = ms});
+    for (const auto& [name, c] : changes.changes()) copy_.stage(name, c);
     copy_.commit({.state = phase::following, .revision = revision, .unix_ms = ms, .timeline = history_.timeline()});
     engine_.written();
   }

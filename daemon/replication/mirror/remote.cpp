@@ -31,9 +31,12 @@ std::unique_ptr<grpc_line> remote::open_stream(const char* method, const Message
 }
 
 std::vector<grpc_reply> remote::exchange(const char* method, std::vector<std::string> bodies) {
+  const coro::time_point began = side_.loop.now();
   auto replies = line_->exchange(std::string("/etcdserverpb.") + method, std::move(bodies), token_, patience_);
   if (!std::ranges::all_of(replies, &std::optional<grpc_reply>::has_value))
     patience_ = std::min(patience_ + side_.timeout / 2, 12 * side_.timeout); // the server may need that long
+  else if (side_.loop.now() - began > first_patience_)
+    first_patience_ = patience_;
   std::vector<grpc_reply> all;
   for (auto& r : replies)
     all.push_back(std::move(r).value_or(grpc_reply{{grpc_code::unavailable, "it did not answer in time"}}));
@@ -130,7 +133,7 @@ std::vector<grpc_reply> remote::attempt_bodies(const char* method, const std::ve
 
 std::vector<grpc_reply> remote::insist(const char* method, const std::vector<std::string>& bodies) {
   const coro::time_point began = side_.loop.now();
-  patience_ = side_.timeout;
+  patience_ = first_patience_;
   std::vector<grpc_reply> replies(bodies.size());
   std::vector<std::size_t> open(bodies.size());
   std::iota(open.begin(), open.end(), 0);

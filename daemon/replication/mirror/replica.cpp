@@ -109,15 +109,20 @@ void replica::flush(mark::phase between) {
   mirror::mark next = mark_.value_or(mirror::mark());
   if (next.state == mark::phase::following || next.has_ended()) next.whole_at = marked_at_;
   if (next.source != source_) next.revision = 0;
-  if (between == mark::phase::copying) {
-    QUORUMD_INVARIANT(aim_.revision > 0, "the parts of a copy come from a known revision");
-    if (!next.parts || next.source != source_) next.parts = {.after = revision_, .first = aim_.revision};
-    next.parts->first = std::min(next.parts->first, aim_.revision); // --overwrite may go back
-    next.parts->last = aim_.revision;
-    next.timeline = aim_.timeline;
-  }
+  if (between == mark::phase::copying) note_part(next);
   next.state = between;
   commit(next);
+}
+
+/// `next` still has the state and the source of the present mark.
+void replica::note_part(mirror::mark& next) const {
+  QUORUMD_INVARIANT(aim_.revision > 0, "the parts of a copy come from a known revision");
+  const mark::origin now{.after = revision_, .revision = aim_.revision};
+  if (next.source != source_) next.unix_ms = aim_.unix_ms;
+  if (next.source != source_ || next.state != mark::phase::copying) next.parts = {now, now};
+  if (!next.parts) return; // a copy that 0.7.0 began has keys of unknown origin
+  if (next.parts->last.revision != aim_.revision) next.parts->last = now;
+  next.timeline = aim_.timeline;
 }
 
 mark replica::signed_mark(mirror::mark next) const {

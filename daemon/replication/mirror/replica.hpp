@@ -18,6 +18,13 @@ using replication::delta;
 /// run.
 class replica {
  public:
+  /// A state of the source. The members are those of a mark.
+  struct aim {
+    std::int64_t revision = 0;
+    std::uint64_t timeline = 0;
+    std::uint64_t unix_ms = 0;
+  };
+
   /// `source` goes into the marks. Unless it may `overwrite`, a write throws an objection if a client has changed the
   /// copy since the last mark.
   replica(const side& s, std::uint64_t source, bool overwrite)
@@ -52,8 +59,8 @@ class replica {
   [[nodiscard]] bool fits_in_order(std::size_t changes, std::size_t bytes) const { return fits(2 * changes, bytes); }
   /// Whether a deletion of this range of names would spare all marks.
   [[nodiscard]] bool may_erase(const std::string& first, const std::string& last) const;
-  /// The changes that are staged from now on come from that revision of the source.
-  void aim_at(std::int64_t revision, std::uint64_t timeline) { aim_ = {revision, timeline}; }
+  /// The changes that are staged from now on come from that state.
+  void aim_at(aim a) { aim_ = a; }
   /// Adds a change to the next transaction. If that is full, it is flushed first.
   void stage(std::string name, change c, mark::phase between = mark::phase::copying);
   /// Writes the staged changes, and marks the copy as being between two states.
@@ -64,16 +71,13 @@ class replica {
   void commit_in_order(std::span<const delta> steps);
 
  private:
-  struct aim {
-    std::int64_t revision = 0;
-    std::uint64_t timeline = 0;
-  };
   struct round {
     std::size_t sent = 0;
     std::size_t applied = 0;
   };
   [[nodiscard]] bool read_mark();
   void take_mark(const pb::RangeResponse& r);
+  void note_part(mirror::mark& next) const;
   [[nodiscard]] mirror::mark signed_mark(mirror::mark next) const;
   [[nodiscard]] pb::TxnRequest transaction(const delta& changes, const std::optional<std::string>& before,
                                            const mirror::mark& next) const;

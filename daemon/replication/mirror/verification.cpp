@@ -9,19 +9,15 @@
 namespace quorumd::mirror {
 namespace {
 
-/// The keys that the target wrote after one of its revisions, up to another, come from `revision` of the source.
-struct origin {
-  std::int64_t revision = 0;
-  std::int64_t after = 0;
-  std::int64_t until = std::numeric_limits<std::int64_t>::max();
-};
+constexpr std::int64_t no_limit = std::numeric_limits<std::int64_t>::max();
 
-/// If the source has compacted the revision, the keys that it has not changed since can still be checked.
-void check_origin(const origin& o, replica& copy, key_span& source, source_history& history) {
+/// Checks the keys that the target wrote up to its revision `until`. If the source has compacted their origin, the keys
+/// that it had not changed until the compaction can still be checked.
+void check_origin(mark::origin o, std::int64_t until, replica& copy, key_span& source, source_history& history) {
   const mark m = *copy.mark();
-  const bool is_readable = source.is_readable(o.revision);
-  const std::int64_t at = is_readable ? o.revision : source.revision();
-  const bool may_have_lost_keys = !is_readable && !history.includes(m.timeline, m.latest());
+  const std::int64_t at = source.readable_from(o.revision);
+  const bool is_in_doubt = at != o.revision && !history.includes(m.timeline, m.latest());
+  const bool is_other_history = is_in_doubt && m.timeline != 0 && history.has_timelines();
   const bool is_unfinished = m.state == mark::phase::copying;
   for (pair_walk p(source, at, copy.keys(), copy.revision()); !(is_unfinished ? p.copy_is_done() : p.done());
        p.next()) {
@@ -29,11 +25,13 @@ void check_origin(const origin& o, replica& copy, key_span& source, source_histo
     const auto* there = p.there();
     if (p.has_same_value()) continue;
     if (there == nullptr && (is_unfinished || (m.state == mark::phase::switching && wanted->lease() != 0))) continue;
-    if (there != nullptr && (there->mod_revision() <= o.after || there->mod_revision() > o.until)) continue;
+    if (there != nullptr && (there->mod_revision() <= o.after || there->mod_revision() > until)) continue;
     const std::string key = copy.keys().prefix() + std::string(p.name());
-    if (is_readable || (wanted != nullptr && wanted->mod_revision() <= o.revision)) throw differs_at(key);
+    if (at == o.revision || (wanted != nullptr && wanted->mod_revision() <= o.revision)) throw differs_at(key);
     // A later key is a client's. The next write objects to that.
-    if (wanted == nullptr && may_have_lost_keys && there->mod_revision() <= copy.marked_at())
+    if (!is_in_doubt || there == nullptr || there->mod_revision() > copy.marked_at()) continue;
+    if (wanted != nullptr && is_other_history) throw differs_at(key);
+    if (wanted == nullptr)
       throw objection{"the source lacks the copy's key " + key +
                       ", and has compacted its history. Either it was deleted, or the source was restored from a "
                       "backup and the copy holds the only version"};
@@ -44,10 +42,15 @@ void check_origin(const origin& o, replica& copy, key_span& source, source_histo
 
 void verify(replica& copy, key_span& source, source_history& history) {
   const mark m = *copy.mark();
-  if (m.state != mark::phase::copying) return check_origin({.revision = m.revision}, copy, source, history);
+  const auto check = [&](mark::origin o, std::int64_t until) {
+    if (until > o.after) check_origin(o, until, copy, source, history);
+  };
+  if (m.state != mark::phase::copying) return check({.revision = m.revision}, no_limit);
   if (!m.parts || history.includes(m.timeline, m.latest())) return; // the marks of 0.7.0 name no parts
-  if (m.revision != 0) check_origin({.revision = m.revision, .until = m.parts->after}, copy, source, history);
-  check_origin({.revision = m.parts->first, .after = m.parts->after}, copy, source, history);
+  const auto [first, last] = *m.parts;
+  if (m.revision != 0) check({.revision = m.revision}, first.after);
+  check(first, last.after);
+  check(last, no_limit);
 }
 
 } // namespace quorumd::mirror
