@@ -7,7 +7,8 @@ foreach(client advice advisories as_etcd certificates console differential etcd3
                go_clientv3 groups grpcpp guards hotstuff http invitation jwks jwt keyspace_selection keyspaces mirror
                large_answers lock long_life memory_limit
                leadership hotstuff_uplinks restarts
-               mirror_random mirror_switch npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
+               mirror_random mirror_switch mirror_unfinished
+               npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
                hotstuff_recovery
                packing paused_calls peak_memory runbooks
                keyspace_routes sites_accept sites_returns
@@ -20,11 +21,11 @@ foreach(client advice advisories as_etcd certificates console differential etcd3
 endforeach()
 # These need time on a busy machine.
 set_tests_properties(clients/as_etcd clients/backups clients/console clients/hotstuff clients/mirror clients/mirror_random
-  clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
-  clients/archive clients/archive_rollback clients/runbooks clients/standby clients/starts
+  clients/mirror_switch clients/mirror_unfinished clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations
+  clients/takeover clients/archive clients/archive_rollback clients/runbooks clients/standby clients/starts
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/archive_s3_mocks clients/hotstuff_uplinks clients/leadership PROPERTIES TIMEOUT 900)
-set_tests_properties(clients/helm clients/mirror_switch PROPERTIES TIMEOUT 2400)
+set_tests_properties(clients/helm PROPERTIES TIMEOUT 2400)
 if(NOT QUORUMD_SANITIZE)
   set_property(TEST clients/advice clients/archive clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
 endif()

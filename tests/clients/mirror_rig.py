@@ -25,6 +25,10 @@ def status(*arguments):
     return json.loads(run([*mirror(*arguments), "--status", "-w", "json"]).stdout)
 
 
+def switch(*arguments):
+    return run(mirror(*arguments, "--until-equal"), timeout=4 * PATIENCE).stdout
+
+
 def caught_up(*arguments):
     return eventually(lambda: (s := status(*arguments))["lag_revisions"] == 0 and s["state"] == "following", 2 * PATIENCE)
 

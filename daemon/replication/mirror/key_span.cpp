@@ -4,7 +4,6 @@
 #include "daemon/kv/version.hpp"
 
 #include <algorithm>
-#include <ranges>
 
 namespace quorumd::mirror {
 
@@ -42,13 +41,6 @@ bool key_span::is_readable(std::int64_t at) {
     if (!why.lacks_history) throw;
     return false;
   }
-}
-
-std::int64_t key_span::readable_from(std::int64_t at) {
-  if (is_readable(at)) return at;
-  const auto compacted = std::views::iota(at, std::max(at, revision())); // at most; the latest one is always readable
-  const auto end = std::ranges::partition_point(compacted, [this](std::int64_t r) { return !is_readable(r); });
-  return at + static_cast<std::int64_t>(end - compacted.begin());
 }
 
 std::int64_t key_span::count(const std::string& key, const std::string& end, std::int64_t at) {

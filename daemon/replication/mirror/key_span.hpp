@@ -26,8 +26,6 @@ class key_span {
   std::int64_t revision(std::int64_t readable = 0);
   /// False if the cluster has compacted that revision.
   [[nodiscard]] bool is_readable(std::int64_t at);
-  /// That revision, or the one up to which the cluster has compacted. No call tells it, so this searches.
-  [[nodiscard]] std::int64_t readable_from(std::int64_t at);
   /// A hash of the cluster's id and the prefix. A restored cluster may have the same one.
   [[nodiscard]] std::uint64_t identity();
   /// Revision 0 is the current one.

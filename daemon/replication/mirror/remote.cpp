@@ -11,6 +11,8 @@ namespace quorumd::mirror {
 using google::protobuf::MessageLite;
 
 constexpr std::size_t reasons_told_max = 8;
+/// A slow answer lengthens the timeout for ten times its own duration.
+constexpr int slow_answer_lasts = 10;
 constexpr const char* belongs_to_another = " belongs to another cluster than before. Check the endpoints";
 
 std::unique_ptr<grpc_line> remote::dial() const {
@@ -35,8 +37,8 @@ std::vector<grpc_reply> remote::exchange(const char* method, std::vector<std::st
   auto replies = line_->exchange(std::string("/etcdserverpb.") + method, std::move(bodies), token_, patience_);
   if (!std::ranges::all_of(replies, &std::optional<grpc_reply>::has_value))
     patience_ = std::min(patience_ + side_.timeout / 2, 12 * side_.timeout); // the server may need that long
-  else if (side_.loop.now() - began > first_patience_)
-    first_patience_ = patience_;
+  else if (const coro::duration took = side_.loop.now() - began; took > side_.timeout)
+    slow_answer_ = {.patience = std::min(patience_, 2 * took), .until = side_.loop.now() + slow_answer_lasts * took};
   std::vector<grpc_reply> all;
   for (auto& r : replies)
     all.push_back(std::move(r).value_or(grpc_reply{{grpc_code::unavailable, "it did not answer in time"}}));
@@ -133,7 +135,7 @@ std::vector<grpc_reply> remote::attempt_bodies(const char* method, const std::ve
 
 std::vector<grpc_reply> remote::insist(const char* method, const std::vector<std::string>& bodies) {
   const coro::time_point began = side_.loop.now();
-  patience_ = first_patience_;
+  patience_ = began < slow_answer_.until ? slow_answer_.patience : side_.timeout;
   std::vector<grpc_reply> replies(bodies.size());
   std::vector<std::size_t> open(bodies.size());
   std::iota(open.begin(), open.end(), 0);

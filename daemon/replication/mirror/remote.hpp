@@ -148,8 +148,11 @@ class remote {
   std::unique_ptr<grpc_line> line_;
   std::string token_;
   coro::duration patience_ = side_.timeout;
-  /// What the slowest answer needed. A timeout can void the work under way, which would then meet it again for ever.
-  coro::duration first_patience_ = side_.timeout;
+  /// A timeout can void the work under way. Its next attempt would otherwise meet the same timeout, for ever.
+  struct {
+    coro::duration patience{};
+    coro::time_point until{};
+  } slow_answer_;
   std::uint64_t cluster_ = 0;
   progress shown_;
   std::function<void(progress)> after_interruption_;

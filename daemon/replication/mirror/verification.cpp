@@ -11,11 +11,16 @@ namespace {
 
 constexpr std::int64_t no_limit = std::numeric_limits<std::int64_t>::max();
 
-/// Checks the keys that the target wrote up to its revision `until`. If the source has compacted their origin, the keys
-/// that it had not changed until the compaction can still be checked.
+/// If the source has compacted an origin, the keys that it has not changed since can still be checked.
+std::int64_t revision_to_check(std::int64_t origin, const mark& m, key_span& source) {
+  if (source.is_readable(origin)) return origin;
+  return m.latest() != origin && source.is_readable(m.latest()) ? m.latest() : source.revision();
+}
+
+/// Checks the keys of that origin which the target wrote up to its revision `until`.
 void check_origin(mark::origin o, std::int64_t until, replica& copy, key_span& source, source_history& history) {
   const mark m = *copy.mark();
-  const std::int64_t at = source.readable_from(o.revision);
+  const std::int64_t at = revision_to_check(o.revision, m, source);
   const bool is_in_doubt = at != o.revision && !history.includes(m.timeline, m.latest());
   const bool is_other_history = is_in_doubt && m.timeline != 0 && history.has_timelines();
   const bool is_unfinished = m.state == mark::phase::copying;
