@@ -36,12 +36,12 @@ class UnfinishedCopy(MirrorTest):
         self.assertIn(b"a/added", target.client().pairs())
         return source, target
 
-    def copy_until(self, key, source, target):
+    def copy_until(self, key, source, target, *options):
         """Kills a mirror when it writes that key. The write waits until the test has ended."""
         line, ended = self.slow(target, 0), threading.Event()
         self.addCleanup(ended.set)
         with line.gate:
-            running = self.started(source, line)
+            running = self.started(source, line, *options)
             line.before(key, lambda: running.kill() or ended.wait())
         self.assertLess(running.wait(4 * PATIENCE), 0)
 
@@ -68,6 +68,16 @@ class UnfinishedCopy(MirrorTest):
         a.compact(a.revision())
         a.compact(a.write(put(b"a/added")))
         self.refuses(mirror(source, target, "--until-equal"), 2, "key a/changed differs")
+
+    def test_an_overwrite_forgets_the_revisions_that_the_source_has_lost(self):
+        source, target = self.interrupted(AS_ETCD, had_copy=True)
+        restore(source)
+        for n in range(0, 20, 4):
+            source.client().write(*(put(b"m/%02d" % (n + i), b"w" * 300_000) for i in range(4)))
+        self.copy_until(b"m/12", source, target, "--overwrite")
+        self.assertEqual(status(source, target)["state"], "copying")
+        switch(source, target)
+        self.assert_equal_sides(source, target)
 
     def test_it_has_a_lag_when_it_is_whole_at_an_old_revision(self):
         source, target = self.interrupted(AS_ETCD, had_copy=False)

@@ -40,7 +40,8 @@ std::optional<mark> mark::parse(const std::string& text) {
     written_parts& p = m.parts.emplace();
     std::istringstream(text.substr(at + parts_word.size())) >> p.first.after >> p.first.revision >> p.last.after >>
         p.last.revision;
-    if (p.first.revision <= 0 || p.last.revision <= 0) return std::nullopt;
+    if (p.first.revision < std::max<std::int64_t>(m.revision, 1) || p.last.revision < p.first.revision)
+      return std::nullopt;
   }
   const auto known = std::find(phase_names.begin(), phase_names.end(), state);
   if (known == phase_names.end()) return std::nullopt;

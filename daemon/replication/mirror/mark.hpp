@@ -2,7 +2,6 @@
 
 #include "daemon/kv/command.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -51,9 +50,7 @@ struct mark {
 
   [[nodiscard]] bool has_ended() const { return state >= phase::equal; }
   /// The source's highest revision that a key of the copy may come from.
-  [[nodiscard]] std::int64_t latest() const {
-    return parts ? std::max({revision, parts->first.revision, parts->last.revision}) : revision;
-  }
+  [[nodiscard]] std::int64_t latest() const { return parts ? parts->last.revision : revision; }
   [[nodiscard]] const char* state_name() const;
   [[nodiscard]] std::string text() const;
   [[nodiscard]] static std::optional<mark> parse(const std::string& text);

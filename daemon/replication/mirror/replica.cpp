@@ -118,8 +118,12 @@ void replica::flush(mark::phase between) {
 void replica::note_part(mirror::mark& next) const {
   QUORUMD_INVARIANT(aim_.revision > 0, "the parts of a copy come from a known revision");
   const mark::origin now{.after = revision_, .revision = aim_.revision};
-  if (next.source != source_) next.unix_ms = aim_.unix_ms;
-  if (next.source != source_ || next.state != mark::phase::copying) next.parts = {now, now};
+  const bool is_first_copy = next.source != source_ || aim_.revision < next.latest(); // only --overwrite goes back
+  if (is_first_copy) {
+    next.revision = 0;
+    next.unix_ms = aim_.unix_ms;
+  }
+  if (is_first_copy || next.state != mark::phase::copying) next.parts = {now, now};
   if (!next.parts) return; // a copy that 0.7.0 began has keys of unknown origin
   if (next.parts->last.revision != aim_.revision) next.parts->last = now;
   next.timeline = aim_.timeline;
