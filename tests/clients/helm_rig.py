@@ -124,7 +124,8 @@ class Node:
         self.spawn(f"""kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --secure-port 0 --root-ca-file tls/ca.crt
                        --service-account-private-key-file tls/root.key --flex-volume-plugin-dir {self.folder}/flex
                        --node-monitor-grace-period 10m --pvclaimbinder-sync-period 2s""")
-        self.spawn("kube-scheduler --kubeconfig kubeconfig --leader-elect=false --secure-port 0")
+        # The scheduler can miss that a claim has got its volume, and would then try again only after five minutes.
+        self.spawn("kube-scheduler --kubeconfig kubeconfig --leader-elect=false --secure-port 0 --pod-max-in-unschedulable-pods-duration 5s")
         self.write("Corefile", f".:53 {{\n bind {NODE_IP}\n kubernetes cluster.local {{\n  kubeconfig kubeconfig\n  ttl 1\n }}\n}}\n")
         self.spawn("coredns -conf Corefile")
         self.api.ask("POST", "/apis/storage.k8s.io/v1/storageclasses", {
@@ -146,7 +147,7 @@ class Node:
             cni = {{bin_dir = "{CNI}", conf_dir = "{self.folder}/cni"}}""")
         self.spawn("containerd --config containerd.toml")
         eventually(lambda: self.sh("ctr version"), patience=120)
-        self.add_image(SANDBOX_IMAGE, ["sleep"], {"Cmd": ["sleep", "infinity"]})
+        self.add_image([SANDBOX_IMAGE], ["sleep"], {"Cmd": ["sleep", "infinity"]})
 
     def start_kubelet(self):
         self.write("kubelet.json", {
@@ -162,7 +163,7 @@ class Node:
         eventually(lambda: self.sh("kubectl wait --for=condition=Ready node/node1; kubectl get serviceaccount default"),
                    patience=180, pause=1)
 
-    def add_image(self, name, programs, config):
+    def add_image(self, names, programs, config):
         """An image of these programs of the machine, with their libraries."""
         folder = pathlib.Path(tempfile.mkdtemp())
         for program in programs:
@@ -175,7 +176,7 @@ class Node:
         architecture = run(["dpkg", "--print-architecture"]).stdout.strip()
         self.write(folder / "config.json", {"architecture": architecture, "os": "linux", "config": {"Env": ["PATH=/usr/bin"], **config},
                                             "rootfs": {"type": "layers", "diff_ids": [f"sha256:{layer}"]}})
-        self.write(folder / "manifest.json", [{"Config": "config.json", "RepoTags": [name], "Layers": ["layer.tar"]}])
+        self.write(folder / "manifest.json", [{"Config": "config.json", "RepoTags": names, "Layers": ["layer.tar"]}])
         self.sh(f"tar -C {folder} -c manifest.json config.json layer.tar | ctr --namespace k8s.io images import -")
         shutil.rmtree(folder)
 
@@ -192,7 +193,7 @@ class Node:
 
     def describe(self):
         """The state of the pods, for the report of a failure."""
-        return self.sh("""kubectl get pods,pvc; kubectl get events --sort-by .lastTimestamp | tail -n 20
+        return self.sh("""kubectl get pods,pvc -o wide; kubectl events | tail -n 20
                           for pod in $(kubectl get pods -o name); do kubectl logs $pod --all-containers --prefix --tail 8 || true; done""",
                        check=False).stdout
 

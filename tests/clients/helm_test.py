@@ -61,7 +61,8 @@ class Chart(unittest.TestCase):
         cls.node.env |= {"ROOT_PASSWORD": "sesame", "APP_PASSWORD": "secret", "NEW_PASSWORD": "changed"}
         user = re.search(r"^USER (\S+)", (ROOT / "Dockerfile").read_text(), re.M)[1]
         version = cls.node.sh("quorumd version").stdout.split()[1]
-        cls.node.add_image(f"registry.example/quorumd:{version}", "quorumd sh cat sleep test touch".split(), {"User": user})
+        tags = (version, "0.7.0")  # the released chart gets today's program too
+        cls.node.add_image([f"registry.example/quorumd:{tag}" for tag in tags], "quorumd sh cat sleep test touch".split(), {"User": user})
         cls.node.api.ask("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", MONITORS)
         cls.node.sh("kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
         soon(lambda: cls.node.sh("kubectl get servicemonitors"))
