@@ -1,7 +1,12 @@
 'use strict';
 // Uses the npm package etcd3: keys, transactions, watches, leases, locks, elections, maintenance.
 const assert = require('assert');
+const tls = require('tls');
 const { Etcd3, STMConflictError, EtcdLockFailedError } = require('etcd3');
+
+// gRPC's library passes an address as the server's name, which Node.js 26 refuses. The test's members have no names.
+const connect = tls.connect;
+tls.connect = ({ servername, ...options }, then) => connect({ ...options, host: servername }, then);
 
 const [hosts, ca] = process.argv.slice(2);
 const guarded = ca && {
