@@ -181,10 +181,11 @@ class Faults:
         with contextlib.suppress(OSError):
             files.mkdir()
         try:
+            if copies or fills:  # a copy can fill a small volume too
+                self._members.crowded.add(i)
             if copies:
                 subprocess.run(["cp", "-a", "--reflink=auto", self._members.data(i), files], capture_output=True, check=False)
             if fills:
-                self._members.crowded.add(i)
                 volume.fill(files / "filler")
             self._situation.sleep(self._draws.between(1, 5))
             for number in range(self._draws.choice((0, 0, 1, 3)) if i not in self._members.damaged else 0):

@@ -28,7 +28,7 @@ class Life:
     member: int
     process: "subprocess.Popen[bytes]"
     began: float
-    began_crowded: bool = False  # a neighbour had filled its volume
+    began_crowded: bool = False  # a neighbour had taken space on its volume
     has_served: bool = False
     may_start_again: bool = False  # it has ended in a way that a supervisor mends
     peak_bytes: int = 0
@@ -44,7 +44,7 @@ class Members(Cluster):
         self.lives: dict[int, Life] = {}  # the last one of each member
         self.births: queue.SimpleQueue[Life] = queue.SimpleQueue()  # for the monitor, which must miss none
         self.damaged: dict[int, str] = {}  # members whose files were damaged, and the last kind of damage
-        self.crowded: set[int] = set()  # members whose volume a neighbour has filled
+        self.crowded: set[int] = set()  # members on whose volume a neighbour takes space
         self._joins: dict[int, str] = {}
         super().__init__("soak", plan.members, (f"runtime.memory_bytes={plan.memory}",), start=False)
 
