@@ -1,12 +1,14 @@
 """quorumd mirror after an interruption in the middle of a copy."""
 
+import concurrent.futures
 import itertools
 import threading
 import time
+import types
 import unittest
 
 from cluster import PATIENCE
-from etcd_like import AS_ETCD, ETCD, delete, put
+from etcd_like import AS_ETCD, ETCD, delete, grpc, put, rpc
 from mirror_rig import MirrorTest, back_up, caught_up, mirror, restore, status, switch
 
 
@@ -96,6 +98,30 @@ class UnfinishedCopy(MirrorTest):
         line.before(b"m/0000015\0", delay)
         switch(line, target, "--timeout=1s")
         self.assert_equal_sides(source, target)
+
+    def test_a_source_that_names_no_revision_is_refused(self):
+        source, target = self.pair()
+        for n in range(20):
+            source.client().write(put(b"m/%02d" % n, b"v" * 300_000))
+        channel = grpc.insecure_channel(source.address(), [("grpc.max_receive_message_length", -1), ("grpc.enable_http_proxy", 0)])
+        self.addCleanup(channel.close)
+
+        def forward(method, request):
+            answer = channel.unary_unary(method)(request, timeout=PATIENCE)
+            if not method.endswith("/Range"):
+                return answer
+            page = rpc.RangeResponse.FromString(answer)
+            page.header.revision = 0
+            return page.SerializeToString()
+
+        class Proxy(grpc.GenericRpcHandler):
+            def service(self, handler_call_details):
+                return grpc.unary_unary_rpc_method_handler(lambda request, _: forward(handler_call_details.method, request))
+        server = grpc.server(concurrent.futures.ThreadPoolExecutor(2), [Proxy()])
+        url = f"http://{source.ip}:{server.add_insecure_port(f'{source.ip}:0')}"
+        server.start()
+        self.addCleanup(server.stop, None)
+        self.refuses(mirror(types.SimpleNamespace(urls=lambda: url), target), 2, "name no revision")
 
     def test_a_restore_costs_it_no_key(self):
         """Clients repeat all lost writes but one, so that only this one shows the restore."""

@@ -34,13 +34,7 @@ std::int64_t key_span::revision(std::int64_t readable) {
 }
 
 bool key_span::is_readable(std::int64_t at) {
-  try {
-    revision(at);
-    return true;
-  } catch (const start_over& why) {
-    if (!why.lacks_history) throw;
-    return false;
-  }
+  return unless_compacted([&] { revision(at); });
 }
 
 std::int64_t key_span::count(const std::string& key, const std::string& end, std::int64_t at) {

@@ -24,6 +24,18 @@ struct start_over {
   bool is_too_large = false;  ///< the next event exceeds side::message_bytes_max
 };
 
+/// Calls `read`. False: the cluster has compacted the revision that it reads.
+template <class Read>
+[[nodiscard]] bool unless_compacted(Read read) {
+  try {
+    read();
+    return true;
+  } catch (const start_over& why) {
+    if (!why.lacks_history) throw;
+    return false;
+  }
+}
+
 /// The copy is not what the mirror made of it. Only --overwrite may replace it.
 struct objection {
   std::string why;

@@ -1,6 +1,5 @@
 #include "daemon/replication/mirror/replica.hpp"
 
-#include "consensus/types/invariant.hpp"
 #include "coro/entropy.hpp"
 
 #include <algorithm>
@@ -116,7 +115,7 @@ void replica::flush(mark::phase between) {
 
 /// `next` still has the state and the source of the present mark.
 void replica::note_part(mirror::mark& next) const {
-  QUORUMD_INVARIANT(aim_.revision > 0, "the parts of a copy come from a known revision");
+  if (aim_.revision <= 0) throw failure("the source's answers name no revision, so they are not etcd's");
   const mark::origin now{.after = revision_, .revision = aim_.revision};
   const bool is_first_copy = next.source != source_ || aim_.revision < next.latest(); // only --overwrite goes back
   if (is_first_copy) {

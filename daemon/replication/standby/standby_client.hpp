@@ -14,6 +14,9 @@ namespace quorumd::standby {
 
 using mirror::failure;
 using mirror::start_over;
+/// A standby ignores a compacted read. A watch that is already beyond that revision still brings the next ones, and any
+/// other watch ends by itself.
+using mirror::unless_compacted;
 using checkpoint = ::replicator::Checkpoint;
 using step_body = decltype(kv::standby_step::what);
 
@@ -26,19 +29,6 @@ struct obstacle : failure {
 struct full : obstacle {
   using obstacle::obstacle;
 };
-
-/// Calls `read`, which reads the source at the standby's revision. False: the source has compacted that. A watch that
-/// is already beyond it still brings the next revisions, and any other one ends by itself.
-template <class Read>
-[[nodiscard]] bool unless_compacted(Read read) {
-  try {
-    read();
-    return true;
-  } catch (const start_over& why) {
-    if (!why.lacks_history) throw;
-    return false;
-  }
-}
 
 /// Reads and changes the standby state of one keyspace. After the first answer it repeats calls for ever, through lost
 /// leaders and endpoints.
