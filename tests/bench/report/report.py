@@ -88,7 +88,7 @@ def fill(template, measured):
         return f"{times:.{0 if times >= 10 else 1}f}"
 
     kinds = {"machine": lambda: measured.splitlines()[0],
-             "etcd": lambda table=None: re.search(r"etcd \d+(\.\d+)+", tables[table].text if table else measured)[0],
+             "etcd": lambda: re.search(r"etcd \d+(\.\d+)+", measured)[0],
              "quorumd": lambda: re.search(r"quorumd \d+(\.\d+)+", measured)[0],
              "table": lambda name, *omitted: table_without(tables[name].text, omitted),
              "note": lambda name, *omitted: note_without(tables[name].text, omitted),
