@@ -1,8 +1,10 @@
 #include "tests/sim/timing/steady_writer.hpp"
 
 #include "daemon/kv/codec/command_codec.hpp"
+#include "tests/support/noise.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -14,7 +16,7 @@ steady_writer::steady_writer(scheduler& s, cluster& c, coro::duration interval, 
     : clock_(s)
     , cluster_(c)
     , interval_(interval)
-    , value_(value_bytes, 'v')
+    , value_bytes_(value_bytes)
     , acknowledged_at_(s.now()) {
   clock_.after(interval_, [this] { write(); });
 }
@@ -25,11 +27,12 @@ void steady_writer::write() {
   std::erase_if(running, [&](node_id id) { return !cluster_.up(id); });
   if (rests_ || running.empty()) return;
   const std::string key = "steady" + std::to_string(++asked_ % 200);
+  const std::string value = testing::noise(value_bytes_, asked_); // snapshots would compress equal values away
   std::vector<node::write_request> one(1);
   one[0].to = {this, 0, 0, asked_};
   node::node& asked = cluster_.the_node(running[asked_ % running.size()]);
   one[0].deadline = clock_.now() + 5s;
-  one[0].command = kv::encode_command(arena_, kv::put{.key = key, .value = value_, .lease = {}});
+  one[0].command = kv::encode_command(arena_, kv::put{.key = key, .value = value, .lease = {}});
   asked.the_group().submit(one);
 }
 

@@ -5,7 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
+#include <string_view>
 
 namespace quorumd::sim {
 
@@ -33,7 +33,7 @@ class steady_writer final : private node::reply_sink {
   scheduler& clock_;
   cluster& cluster_;
   const coro::duration interval_;
-  const std::string value_;
+  const std::size_t value_bytes_;
   chunk_arena arena_;
   bool rests_ = false;
   std::uint64_t asked_ = 0;

@@ -67,6 +67,8 @@ class trial_run final : private cluster::listener {
     sky.stop();
     cluster_.shut_down();
     if (!wrong.empty()) throw std::runtime_error(wrong);
+    if (trial_.kind == climate::narrow && !sent_slow_snapshots())
+      throw std::runtime_error("the narrow line carried no snapshots that take a second");
     return figures_;
   }
 
@@ -74,6 +76,11 @@ class trial_run final : private cluster::listener {
   void go_on(coro::duration length) {
     const coro::time_point limit = clock_.now() + length;
     while (clock_.step(limit) || clock_.now() < limit) cluster_.after_step();
+  }
+
+  [[nodiscard]] bool sent_slow_snapshots() const {
+    const std::uint64_t installed = counters_[counter::snapshots_installed];
+    return installed != 0 && counters_[counter::snapshot_bytes_plain] >= installed * plan_.network.bytes_a_second;
   }
 
   /// The largest one; 0 if no leader serves that has a follower.
