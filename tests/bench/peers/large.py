@@ -212,13 +212,16 @@ def capacity(s: Subject) -> None:
             fill_with_history(s, c, clients)
         s.note("writes, peak memory, MiB", memory_mib(c, "VmHWM"))
         s.note("writes, disk space afterwards, MiB", c.disk_bytes(0) / MIB)
-        s.note("restart after the writes, s", c.revive(c.kill(0)))
+        last_index = round(c.metric(0, "etcd_server_proposals_committed_total"))
+        c.kill(0)
+        s.note("restart after the writes, writes since the last snapshot", last_index - c.snapshot_index(0))
+        s.note("restart after the writes, s", c.revive(0))
         c.settle()
         s.note("restart after the writes, peak memory, MiB", memory_mib(c, "VmHWM"))
         pathlib.Path(f"/proc/{c.pids()[0]}/clear_refs").write_text("5")  # resets the peak
-        began = time.monotonic()
-        s.note("snapshot, MiB", c.take_snapshot() / MIB)
-        s.note("snapshot, s", time.monotonic() - began)
+        size, seconds = c.take_snapshot()
+        s.note("snapshot, MiB", size / MIB)
+        s.note("snapshot, s", seconds)
         s.note("snapshot, peak memory, MiB", memory_mib(c, "VmHWM"))
         s.note("restart after the snapshot, s", c.revive(c.kill(0)))
         c.settle()
@@ -279,7 +282,7 @@ def note_ratios(s: Subject, label: str, versions: list[Version]) -> None:
         plain = copies * sum(len(key) + len(value) for key, value in versions)
         s.note(f"{label}, plain, MiB", plain / MIB)
         s.note(f"{label}, plain over memory", plain / max(c.memory(0, "RssAnon") - empty, 1))
-        s.note(f"{label}, plain over snapshot", plain / c.take_snapshot())
+        s.note(f"{label}, plain over snapshot", plain / c.take_snapshot()[0])
 
 
 def objects(s: Subject) -> None:

@@ -235,8 +235,21 @@ class LargeQuorumd(LargeCluster, clusters.Quorumd):
     def admin(self, *words: object) -> str:
         return str(output_of(self.admin_words(*words), TIMEOUT, self.folder))
 
-    def take_snapshot(self) -> int:
-        """Returns the size of a new snapshot of the first member.
+    def await_snapshots(self) -> None:
+        """Waits until the first member has written no snapshot for a moment. After a replay, two follow each other."""
+        busy_at = time.monotonic()
+
+        def rests() -> bool:
+            nonlocal busy_at
+            self.check_running()
+            if any(file.suffix != ".snap" for file in (self.folder / "n1" / self.SNAPSHOTS).iterdir()):
+                busy_at = time.monotonic()
+            return time.monotonic() > busy_at + 5 * self.plan.scale
+
+        wait_until(rests, "the end of earlier snapshots")
+
+    def take_snapshot(self) -> tuple[int, float]:
+        """Returns the bytes and the seconds of a new snapshot of the first member.
 
         A backup makes the member take it. The command is killed before it copies the snapshot, which saves disk space."""
         def taken() -> int:
@@ -244,10 +257,10 @@ class LargeQuorumd(LargeCluster, clusters.Quorumd):
             return int((self.folder / "n1.log").read_text(errors="replace").count("snapshot taken"))
 
         folder = self.folder / "n1" / self.SNAPSHOTS
-        wait_until(lambda: all(file.suffix == ".snap" for file in folder.iterdir()), "the end of an earlier snapshot")
+        self.await_snapshots()
         with self.connect(0) as connection:
             call(connection, "put", key=encoded("probe"))  # the last snapshot is now stale
-        before, files = taken(), set(folder.iterdir())
+        before, files, began = taken(), set(folder.iterdir()), time.monotonic()
         with subprocess.Popen(self.admin_words("snapshot", "save", "--force", "backup"), cwd=self.folder,
                               stdout=subprocess.DEVNULL) as backup:
             try:
@@ -257,7 +270,7 @@ class LargeQuorumd(LargeCluster, clusters.Quorumd):
             finally:
                 backup.kill()
         wait_until(lambda: taken() > before, "a snapshot")
-        return int(max(folder.glob("*.snap")).stat().st_size)
+        return int(max(folder.glob("*.snap")).stat().st_size), time.monotonic() - began
 
     def create_keyspaces(self) -> None:
         """Gives one keyspace of each group a port. A name decides its group, so further keyspaces stay empty."""
