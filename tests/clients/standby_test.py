@@ -738,6 +738,42 @@ class Promotion(StandbyTest):
         self.assertEqual((b.write(put(b"x")), b.lease(lease)[0]), (1_000_000_003, 300))
         self.assert_refused(lambda: b.range(key=b"x", revision=2), "compacted")
 
+    def kill_at_the_fence(self, source, target, just_before):
+        """Returns the promotion's command. The source is then fenced, and no replicator runs."""
+        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+        running = self.following(line, target, revision=source.client().revision())
+        line.before(target.address().encode(), lambda: (self.end(running), just_before()))  # the fence names its standby
+        asking = subprocess.Popen(standby(target, "promote"), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(self.end, asking)
+        eventually(lambda: state(source)["state"] == "fenced")
+        return asking
+
+    @staticmethod
+    def compact_past_the_standby(source):
+        client = source.client()
+        client.write(put(b"missed"))
+        client.compact(client.write(put(b"missed too")))
+
+    def test_it_is_aborted_if_the_standby_needs_a_new_copy_of_the_fenced_source(self):
+        source, target = self.pair(AS_ETCD)
+        source.client().write(put(b"a"))
+        asking = self.kill_at_the_fence(source, target, lambda: self.compact_past_the_standby(source))
+        self.replicator(source, target)
+        self.assertIn("was aborted: the standby needs a new copy", asking.communicate(timeout=PATIENCE)[1])
+        source.client().write(put(b"x"))
+        self.assert_exact(source, target)
+
+    def test_the_way_back_continues_after_a_kill_although_it_began_with_a_copy(self):
+        old, new = self.pair(AS_ETCD)
+        old.client().write(put(b"a"))
+        self.following(old, new)
+        run(standby(new, "promote"))
+        self.compact_past_the_standby(new)
+        asking = self.kill_at_the_fence(new, old, lambda: None)
+        self.replicator(new, old)
+        self.assertEqual(asking.wait(PATIENCE), 0)
+        self.assertEqual(old.client().write(put(b"x")), 5)
+
     def test_kills_and_aborts_at_any_moment_never_leave_two_writable_stores(self):
         source, target = self.pair(AS_ETCD)
         dice = random.Random(int(os.environ.get("SEED", 1)))

@@ -163,11 +163,11 @@ void replicator::resume() {
     must_copy_ = !lineage_.judge(seen) || must_copy_;
     check_source();
   }
+  target_.notes().clear_fence(); // the promotion that fenced this keyspace is over
   engine_.resume(target_.current(), !is_new && !must_copy_);
   if (is_new || must_copy_) return;
   if (target_.report().has_stopped()) target_.report().trouble = kv::standby_trouble::none;
   if (target_.report().trouble == kv::standby_trouble::none) target_.report().trouble_text.clear();
-  target_.notes().clear_fence();
   note_sighting(seen, before_ms);
   keys_.resume();
   accounts_.look_again();
@@ -176,7 +176,9 @@ void replicator::resume() {
                  phrases::grouped(target_.current().value()));
 }
 
+/// A promotion ends first, because a fenced source refuses the reads of a copy.
 void replicator::begin_copy() {
+  if (promotion_.is_requested()) throw obstacle("the standby needs a new copy");
   if (target_.keys() != 0 && !target_.is_copying()) keys_.check_room();
   const std::uint64_t before_ms = target_.unix_ms();
   const sighting seen = lineage_.look();
