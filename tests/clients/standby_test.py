@@ -774,6 +774,57 @@ class Promotion(StandbyTest):
         self.assertEqual(asking.wait(PATIENCE), 0)
         self.assertEqual(old.client().write(put(b"x")), 5)
 
+    def stop_at_the_fence(self):
+        """The request for the fence reaches a source that has just lost three writes."""
+        source, target = self.pair(AS_ETCD)
+        source.client().write(put(b"a"))
+        back_up(source)
+        for _ in range(3):
+            source.client().write(put(b"lost"))
+        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+        running = self.following(line, target, revision=5)
+        line.before(target.address().encode(), lambda: restore(source))
+        self.refuses(standby(target, "promote"), 71, "The source may be fenced")
+        self.assertEqual((running.wait(PATIENCE), state(source)["state"]), (71, "fenced"))
+        return source, target
+
+    def test_a_standby_that_has_stopped_lifts_its_fence_and_keeps_its_keys(self):
+        source, target = self.stop_at_the_fence()
+        aborting = subprocess.Popen(standby(target, "promote", "--abort"), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(self.end, aborting)
+        self.assertIn("once more", aborting.stderr.readline())
+        self.refuses(standby(target, "run", "--from", source.urls()), 71, "only copy")
+        aborting.wait(PATIENCE)
+        source.client().write(put(b"x"))
+        self.assertEqual((state(target)["state"], state(target)["revision"]), ("stopped", 5))
+
+    def test_an_overwrite_that_fails_keeps_the_warning_of_the_stop(self):
+        source, target = self.stop_at_the_fence()
+        self.refuses(standby(target, "run", "--from", source.urls(), "--overwrite"), 2, "Revisions never go back")
+        source.client().write(put(b"x"))
+        self.assertIn("standby_source_restored", conditions(target))
+
+    def test_force_opens_the_standby_if_an_abort_finds_etcd_replaced(self):
+        source, target = self.pair()
+        source.client().write(put(b"a"))
+        running = self.following(source, target)
+        self.begin_promotion(target)
+        self.end(running)
+        snapshot, identity = str(source.folder / "snapshot.db"), source.identity
+        source.ctl("snapshot", "save", snapshot)
+        source.kill(0)
+        shutil.rmtree(source.data())
+        source.identity = lambda i: [*identity(i)[:-1], "another-token"]
+        source.restore(snapshot).start()
+        aborting = subprocess.Popen(standby(target, "promote", "--abort"), stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.addCleanup(self.end, aborting)
+        eventually(lambda: state(target)["state"] == "aborting")
+        self.refuses(standby(target, "run", "--from", source.urls()), 2, "promote --force")
+        eventually(lambda: not state(target)["replicator"])
+        run(standby(target, "promote", "--force"))
+        self.assertEqual(aborting.wait(PATIENCE), 2)
+        self.assertEqual(target.client().range(key=b"a").count, 1)
+
     def test_kills_and_aborts_at_any_moment_never_leave_two_writable_stores(self):
         source, target = self.pair(AS_ETCD)
         dice = random.Random(int(os.environ.get("SEED", 1)))

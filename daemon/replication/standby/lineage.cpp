@@ -64,9 +64,9 @@ void lineage::expect_known_source() {
 
 /// Only the source itself can lift its fence.
 void lineage::consider_successor() {
-  const checkpoint& known = target_.notes();
-  if (!known.fences().empty() && (target_.head().request != kv::standby_request::none || known.may_be_fenced()))
-    throw failure(source_.cluster().name() + " is another cluster than the source, which may be fenced" + advice);
+  if (target_.may_have_fenced())
+    throw failure(source_.cluster().name() + " is another cluster than the source, which may be fenced" + advice +
+                  ". If those are lost, run 'quorumd standby promote --force', or begin in a new keyspace");
   source_.cluster().forget_cluster();
 }
 

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <string>
+#include <utility>
 
 namespace quorumd::standby {
 namespace {
@@ -46,10 +47,16 @@ void promotion::advance() {
   }
 }
 
+/// A stop stays in the report, because it warns that the standby may have the only copy of some writes.
+void promotion::note_trouble(std::string text) {
+  if (target_.report().has_stopped()) return;
+  target_.report().trouble = kv::standby_trouble::not_promoted;
+  target_.report().trouble_text = std::move(text);
+}
+
 void promotion::refuse(const std::string& why) {
   target_.tell("the promotion is aborted: " + why);
-  target_.report().trouble = kv::standby_trouble::not_promoted;
-  target_.report().trouble_text = why;
+  note_trouble(why);
   if (awaits_stop()) target_.notes().set_stage(checkpoint::FENCING);
   target_.send(kv::steps::note{});
   target_.request({.to = kv::standby_request::abort, .from = kv::standby_request::promote});
@@ -163,8 +170,9 @@ void promotion::abort() {
     target_.notes().set_may_be_fenced(false);
   } catch (const failure& why) {
     target_.notes().set_may_be_fenced(true);
-    target_.report().trouble = kv::standby_trouble::not_promoted;
-    target_.report().trouble_text = std::string("the source may still be fenced: ") + why.what();
+    const std::string text = std::string("the source may still be fenced: ") + why.what();
+    target_.tell(text);
+    note_trouble(text);
   }
   target_.send(kv::steps::note{});
   target_.request({.to = kv::standby_request::none, .from = kv::standby_request::abort});

@@ -50,6 +50,7 @@ class promotion {
 
   [[nodiscard]] bool awaits_stop() const;
   [[nodiscard]] fence& the_fence();
+  void note_trouble(std::string text);
   void promote();
   [[nodiscard]] bool has_accounts();
   void prepare();

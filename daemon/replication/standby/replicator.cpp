@@ -93,7 +93,6 @@ void replicator::meet_obstacle(const std::string& why, coro::time_point attempte
 /// It goes on reporting, because a silent replicator would make the source look lost.
 void replicator::wait_out_obstacle() {
   if (target_.head().request == kv::standby_request::promote) promotion_.refuse(obstacle_);
-  promotion_.advance();
   target_.report().source_revision = lineage_.look().latest;
   target_.report().reported_ms = target_.unix_ms();
   copy_from_ = target_.report().source_revision;
@@ -118,6 +117,8 @@ void replicator::stop(const stopped& why) {
                                                        ", and may have the only copy of some writes";
   target_.report().trouble = why.trouble;
   target_.report().trouble_text = why.what() + (". " + holds);
+  if (target_.may_have_fenced())
+    target_.report().trouble_text += ". The source may be fenced, which 'quorumd standby promote --abort' ends";
   const std::string text = target_.report().trouble_text;
   (void)target_.attempt(kv::steps::note{}); // if another replicator came first, it finds the same
   throw stopped(why.trouble, text);
@@ -128,7 +129,9 @@ void replicator::advance() {
     target_.notes().set_stage(checkpoint::FOLLOWING);
     target_.notes().clear_fences();
   }
-  if (promotion_.needs_no_source()) {
+  // An abort only needs to know that this is the source. Nothing that is wrong with its history may keep it fenced.
+  if (promotion_.needs_no_source() || target_.head().request == kv::standby_request::abort) {
+    if (!promotion_.needs_no_source()) (void)lineage_.look();
     has_claimed_ = true;
     return promotion_.advance();
   }

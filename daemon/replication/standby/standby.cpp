@@ -71,7 +71,8 @@ standing standing_of_standby(standby_client& s) {
 /// Polls until the replicator has ended the request. Calls `see` with each state before.
 standing await_replicator(standby_client& s, const std::function<void(const standing&)>& see) {
   for (coro::time_point moved = s.now(); s.head().request != standby_request::none;) {
-    if (s.head().report.has_stopped()) throw stopped(s.head().report.trouble, s.head().report.trouble_text);
+    if (s.head().report.has_stopped() && !(s.head().request == standby_request::abort && s.may_have_fenced()))
+      throw stopped(s.head().report.trouble, s.head().report.trouble_text);
     if (s.now() - moved > wait_silence_max)
       throw failure("no replicator runs, or it does not reach the source. The request stays until one carries it out");
     const std::uint64_t sequence = s.head().sequence;
@@ -123,14 +124,17 @@ standing abort_promotion(const native_side& standby) {
   if (standing_of_standby(s).is == stage::fenced)
     throw failure(s.name() + " is the source of a promotion. Abort that at its target, " + s.report().source);
   if (s.has_foreign_promotion())
-    throw failure(s.name() +
-                  " was restored from a backup, so only the original standby can abort its promotion. If that is lost, "
-                  "run 'etcdctl alarm disarm' at etcd, or 'quorumd standby promote --force' at a source of quorumd");
+    throw failure(
+        s.name() +
+        " was restored from a backup, so only the original standby can abort its promotion. If that is lost for good, "
+        "run 'etcdctl alarm disarm' at etcd, or 'quorumd standby promote --force' at a source of quorumd");
   if (s.head().phase != kv::standby_phase::none && s.head().request == standby_request::none &&
       !s.notes().may_be_fenced())
     s.tell("this standby has no promotion under way. If another standby has fenced the source, it stays fenced");
   if (!s.request({.to = standby_request::abort}))
     throw failure("the standby is promoted and may have taken writes, so its source stays fenced");
+  if (s.report().has_stopped() && s.may_have_fenced())
+    s.tell("the standby has stopped. Run 'quorumd standby run' once more, which lifts the fence");
   standing now = await_replicator(s, [](const standing&) {});
   if (now.is == stage::promoted) throw failure("somebody has promoted the standby meanwhile");
   if (s.notes().may_be_fenced()) throw failure(now.report.trouble_text);

@@ -113,6 +113,10 @@ bool standby_client::owns_fence(std::uint64_t id) const {
   return std::ranges::count(notes_.fences(), id) != 0;
 }
 
+bool standby_client::may_have_fenced() const {
+  return !notes_.fences().empty() && (head().request != kv::standby_request::none || notes_.may_be_fenced());
+}
+
 bool standby_client::has_foreign_promotion() const {
   return head().request == kv::standby_request::none &&
          (notes_.stage() == checkpoint::FENCING || notes_.stage() == checkpoint::CAUGHT_UP);

@@ -56,6 +56,8 @@ class standby_client {
   /// The source, by the checkpoint.
   [[nodiscard]] mirror::cluster_identity source() const { return {notes_.cluster(), !notes_.source_is_etcd()}; }
   [[nodiscard]] bool owns_fence(std::uint64_t id) const;
+  /// Whether a fence of this standby may stand at its source.
+  [[nodiscard]] bool may_have_fenced() const;
   /// Whether a backup was made during a promotion, which a restore has ended. The fences then belong to the original.
   [[nodiscard]] bool has_foreign_promotion() const;
 
