@@ -35,10 +35,11 @@ ETCD_ERRORS = (
     ("UNKNOWN", "too many requests", Kind.OVERLOADED),
     # Other clients have written more than history.pinned_bytes_max before a large answer was read.
     ("UNKNOWN", "its answer could not be read: etcdserver: mvcc: required revision has been compacted", Kind.OVERLOADED),
-    ("UNKNOWN", "its answer could not be read: etcdserver: server stopped", Kind.UNAVAILABLE),
     ("UNKNOWN", "Stream removed", Kind.UNAVAILABLE),
     ("UNKNOWN", "database space exceeded", Kind.NO_SPACE),  # from locks and elections, as in etcd
     ("UNKNOWN", "etcdserver: request timed out", Kind.UNAVAILABLE),  # likewise
+    ("UNKNOWN", "etcdserver: leader changed", Kind.UNAVAILABLE),  # likewise
+    ("UNKNOWN", "etcdserver: server stopped", Kind.UNAVAILABLE),  # likewise, and while a large answer is read
     ("UNKNOWN", "election: no leader", Kind.ABSENT),
     ("RESOURCE_EXHAUSTED", "too many requests", Kind.OVERLOADED),
     ("RESOURCE_EXHAUSTED", "the client does not read", Kind.OVERLOADED),

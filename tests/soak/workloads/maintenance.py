@@ -5,6 +5,7 @@ import hashlib
 import re
 import subprocess
 import tempfile
+import time
 from collections.abc import Callable
 
 from client import Client
@@ -107,10 +108,13 @@ def back_up(client: Client) -> None:
 
     def attempt_if_it_fits(at: int) -> None:
         """A snapshot repeats a key for each version, so long keys can make it much larger than the store. A
-        tenant's native backup has etcd's format too."""
+        tenant's native backup has etcd's format too. A neighbour may take the space while the backup runs."""
+        began = time.monotonic()
         try:
             (attempt_natively if natively else attempt)(at)
         except Refused as refusal:
+            if "the snapshot is not open any more" in str(refusal) and client.situation.volume_was_tight > began:
+                return
             needed = re.search(r"etcd's format needs (\d+) free bytes", str(refusal))
             if not needed or int(needed[1]) <= 3 * stored:
                 raise
