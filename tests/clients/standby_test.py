@@ -774,6 +774,36 @@ class Promotion(StandbyTest):
         self.assertEqual(asking.wait(PATIENCE), 0)
         self.assertEqual(old.client().write(put(b"x")), 5)
 
+    def begin_abort(self, target):
+        aborting = subprocess.Popen(standby(target, "promote", "--abort"), stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.addCleanup(self.end, aborting)
+        eventually(lambda: state(target)["state"] == "aborting")
+        return aborting
+
+    def test_a_late_request_of_a_replicator_does_not_end_a_later_abort(self):
+        source, target = self.pair(AS_ETCD)
+        source.client().write(put(b"a"))
+        self.kill_at_the_fence(source, target, lambda: None)
+        first = self.begin_abort(target)
+        line = self.enterContext(contextlib.closing(SlowLine(target, 0)))
+        is_held, passes = threading.Event(), threading.Event()
+        self.addCleanup(passes.set)
+        # An abort has two steps, whose reports name the source. The request that ends it comes next.
+        name = source.ip.encode()
+        line.before(name, lambda: line.before(name, lambda: line.before(b"", lambda: (freeze(late), is_held.set(), passes.wait()))))
+        late = self.replicator(source, line)
+        self.assertTrue(is_held.wait(PATIENCE))
+        other = self.replicator(source, target)
+        self.assertEqual(first.wait(PATIENCE), 0)
+        self.end(other)
+
+        self.kill_at_the_fence(source, target, lambda: None)
+        second = self.begin_abort(target)
+        passes.set()
+        late.send_signal(signal.SIGCONT)
+        self.assertEqual(second.wait(PATIENCE), 0)
+        source.client().write(put(b"x"))
+
     def stop_at_the_fence(self):
         """The request for the fence reaches a source that has just lost three writes."""
         source, target = self.pair(AS_ETCD)
@@ -794,8 +824,10 @@ class Promotion(StandbyTest):
         self.addCleanup(self.end, aborting)
         self.assertIn("once more", aborting.stderr.readline())
         self.refuses(standby(target, "run", "--from", source.urls()), 71, "only copy")
-        aborting.wait(PATIENCE)
+        self.assertNotIn("may be fenced", "".join(aborting.communicate(timeout=PATIENCE)))
+        self.assertEqual(aborting.returncode, 0)
         source.client().write(put(b"x"))
+        self.refuses(standby(target, "promote", "--abort"), 71, "no promotion under way")
         self.assertEqual((state(target)["state"], state(target)["revision"]), ("stopped", 5))
 
     def test_an_overwrite_that_fails_keeps_the_warning_of_the_stop(self):
@@ -816,9 +848,7 @@ class Promotion(StandbyTest):
         shutil.rmtree(source.data())
         source.identity = lambda i: [*identity(i)[:-1], "another-token"]
         source.restore(snapshot).start()
-        aborting = subprocess.Popen(standby(target, "promote", "--abort"), stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        self.addCleanup(self.end, aborting)
-        eventually(lambda: state(target)["state"] == "aborting")
+        aborting = self.begin_abort(target)
         self.refuses(standby(target, "run", "--from", source.urls()), 2, "promote --force")
         eventually(lambda: not state(target)["replicator"])
         run(standby(target, "promote", "--force"))

@@ -66,7 +66,8 @@ void lineage::expect_known_source() {
 void lineage::consider_successor() {
   if (target_.may_have_fenced())
     throw failure(source_.cluster().name() + " is another cluster than the source, which may be fenced" + advice +
-                  ". If those are lost, run 'quorumd standby promote --force', or begin in a new keyspace");
+                  ". The source is " + target_.report().source +
+                  ". If it is lost, run 'quorumd standby promote --force', or begin in a new keyspace");
   source_.cluster().forget_cluster();
 }
 

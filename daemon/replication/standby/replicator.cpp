@@ -117,11 +117,9 @@ void replicator::stop(const stopped& why) {
                                                        ", and may have the only copy of some writes";
   target_.report().trouble = why.trouble;
   target_.report().trouble_text = why.what() + (". " + holds);
-  if (target_.may_have_fenced())
-    target_.report().trouble_text += ". The source may be fenced, which 'quorumd standby promote --abort' ends";
   const std::string text = target_.report().trouble_text;
   (void)target_.attempt(kv::steps::note{}); // if another replicator came first, it finds the same
-  throw stopped(why.trouble, text);
+  throw target_.with_fence_warning({why.trouble, text});
 }
 
 void replicator::advance() {

@@ -72,7 +72,7 @@ standing standing_of_standby(standby_client& s) {
 standing await_replicator(standby_client& s, const std::function<void(const standing&)>& see) {
   for (coro::time_point moved = s.now(); s.head().request != standby_request::none;) {
     if (s.head().report.has_stopped() && !(s.head().request == standby_request::abort && s.may_have_fenced()))
-      throw stopped(s.head().report.trouble, s.head().report.trouble_text);
+      throw s.with_fence_warning({s.head().report.trouble, s.head().report.trouble_text});
     if (s.now() - moved > wait_silence_max)
       throw failure("no replicator runs, or it does not reach the source. The request stays until one carries it out");
     const std::uint64_t sequence = s.head().sequence;
@@ -129,15 +129,19 @@ standing abort_promotion(const native_side& standby) {
         " was restored from a backup, so only the original standby can abort its promotion. If that is lost for good, "
         "run 'etcdctl alarm disarm' at etcd, or 'quorumd standby promote --force' at a source of quorumd");
   if (s.head().phase != kv::standby_phase::none && s.head().request == standby_request::none &&
-      !s.notes().may_be_fenced())
+      !s.notes().may_be_fenced()) {
     s.tell("this standby has no promotion under way. If another standby has fenced the source, it stays fenced");
+    if (s.report().has_stopped()) throw stopped(s.report().trouble, s.report().trouble_text);
+  }
   if (!s.request({.to = standby_request::abort}))
     throw failure("the standby is promoted and may have taken writes, so its source stays fenced");
   if (s.report().has_stopped() && s.may_have_fenced())
     s.tell("the standby has stopped. Run 'quorumd standby run' once more, which lifts the fence");
   standing now = await_replicator(s, [](const standing&) {});
   if (now.is == stage::promoted) throw failure("somebody has promoted the standby meanwhile");
-  if (s.notes().may_be_fenced()) throw failure(now.report.trouble_text);
+  if (s.notes().may_be_fenced())
+    throw failure(now.is == stage::stopped ? "the source may still be fenced. The replicator has printed the reason"
+                                           : now.report.trouble_text);
   return now;
 }
 

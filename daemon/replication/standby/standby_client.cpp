@@ -117,6 +117,12 @@ bool standby_client::may_have_fenced() const {
   return !notes_.fences().empty() && (head().request != kv::standby_request::none || notes_.may_be_fenced());
 }
 
+stopped standby_client::with_fence_warning(const stopped& why) const {
+  if (!may_have_fenced()) return why;
+  return {why.trouble,
+          why.what() + std::string(". The source may be fenced, which 'quorumd standby promote --abort' ends")};
+}
+
 bool standby_client::has_foreign_promotion() const {
   return head().request == kv::standby_request::none &&
          (notes_.stage() == checkpoint::FENCING || notes_.stage() == checkpoint::CAUGHT_UP);
@@ -195,7 +201,9 @@ kv::timeline_id standby_client::timeline() {
 
 bool standby_client::request(kv::steps::request r) {
   const std::uint64_t sequence = head().sequence;
-  const bool is_applied = exchange(kv::standby_step{.what = r}) == kv::step_outcome::applied;
+  // A replicator that was paused must not change a later request of the same kind.
+  const std::optional<std::uint64_t> after = r.from.transform([sequence](auto) { return sequence; });
+  const bool is_applied = exchange(kv::standby_step{.what = r, .after = after}) == kv::step_outcome::applied;
   if (head().sequence != sequence) adopt_report();
   return is_applied;
 }

@@ -58,6 +58,8 @@ class standby_client {
   [[nodiscard]] bool owns_fence(std::uint64_t id) const;
   /// Whether a fence of this standby may stand at its source.
   [[nodiscard]] bool may_have_fenced() const;
+  /// The report does not keep this warning, because an abort outdates it.
+  [[nodiscard]] stopped with_fence_warning(const stopped& why) const;
   /// Whether a backup was made during a promotion, which a restore has ended. The fences then belong to the original.
   [[nodiscard]] bool has_foreign_promotion() const;
 
