@@ -22,6 +22,7 @@ from etcd_like import ALL, AS_ETCD, ETCD, Client, EtcdLikeTest, delete, etcdctl,
 from mirror_rig import SlowLine, back_up, elect_another, leases_of, lock, restore
 
 OFFSETS = itertools.count(2)
+ACTIVATE = b"\x08\x01\x10"  # how etcd's request for an alarm begins
 
 
 def standby(target, *words):
@@ -45,7 +46,7 @@ def events_between(client, first, last):
     """The last revision must be a small one."""
     request = rpc.WatchRequest(create_request={**ALL, "start_revision": first, "prev_kv": True})
     request.create_request.MergeFromString(b"\x40\x01")  # `fragment`, which these stubs lack
-    watch = rpc.WatchStub(client.channel).Watch(iter([request]), timeout=4 * PATIENCE)
+    watch = rpc.WatchStub(client.channel).Watch(iter([request]), timeout=10 * PATIENCE)
     found = []
     for response in watch:
         assert not response.canceled, response
@@ -804,6 +805,73 @@ class Promotion(StandbyTest):
         self.assertEqual(second.wait(PATIENCE), 0)
         source.client().write(put(b"x"))
 
+    def hold_the_fence(self, source, target, *parts):
+        """Freezes a replicator at the last of these requests. Returns it, and a function that delivers the request."""
+        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+        late = self.following(line, target, revision=source.client().revision())
+        is_held, passes = threading.Event(), threading.Event()
+        self.addCleanup(passes.set)
+
+        def await_next(first=None, *rest):
+            if first is not None:
+                return line.before(first, lambda: await_next(*rest))
+            freeze(late)
+            is_held.set()
+            return passes.wait()
+        await_next(*parts)
+        self.addCleanup(self.end, subprocess.Popen(standby(target, "promote"), stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+        self.assertTrue(is_held.wait(PATIENCE))
+        return late, passes.set
+
+    def abort_by_another(self, source, target):
+        aborting = self.begin_abort(target)
+        other = self.replicator(source, target)
+        self.assertEqual(aborting.wait(PATIENCE), 0)
+        return other
+
+    def test_a_fence_that_arrives_after_its_abort_is_lifted(self):
+        for kind in (ETCD, AS_ETCD):
+            source, target = self.pair(kind)
+            source.client().write(put(b"a"))
+            _, deliver = self.hold_the_fence(source, target, ACTIVATE if kind == ETCD else target.address().encode())
+            other = self.abort_by_another(source, target)
+            deliver()
+            self.assertTrue(any("has arrived late" in said for said in other.stderr))
+            eventually(lambda c=source: c.client().write(put(b"x")))
+            self.assert_exact(source, target)
+
+    def test_a_late_alarm_does_not_leave_etcd_open_for_deletions(self):
+        source, target = self.pair()
+        source.client().write(put(b"a"), put(b"fence"))
+        _, deliver = self.hold_the_fence(source, target, ACTIVATE, ACTIVATE)
+        self.end(self.abort_by_another(source, target))
+        deliver()
+        eventually(lambda: "CORRUPT" in source.ctl("alarm", "list").stdout)
+        # The request comes before a replicator can lift that alarm.
+        asking = subprocess.Popen(standby(target, "promote"), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(self.end, asking)
+        eventually(lambda: state(target)["state"] == "promoting" or asking.poll() is not None)
+        self.replicator(source, target)
+        eventually(lambda: state(target)["state"] == "awaits_stop" or asking.poll() is not None)
+        if asking.poll() is not None:  # etcd 3.4 and 3.5 still took deletions, so it was aborted
+            eventually(lambda: not source.ctl("alarm", "list").stdout and not state(target)["blockers"])
+            self.begin_promotion(target)
+        self.assert_refused(lambda: source.client().write(delete(b"a")), "corrupt")
+        self.assertEqual(state(target)["keys"], 2)  # the replicator's own deletion names the key 'fence'
+
+    def test_a_late_replicator_does_not_fence_a_source_that_has_come_back(self):
+        old, new = self.pair(AS_ETCD)
+        old.client().write(put(b"a"))
+        late, deliver = self.hold_the_fence(old, new, new.address().encode())
+        self.assertEqual(self.replicator(old, new).wait(PATIENCE), 0)
+        back = self.following(new, old)
+        run(standby(old, "promote"))
+        self.assertEqual(back.wait(PATIENCE), 0)
+        deliver()
+        late.send_signal(signal.SIGCONT)
+        self.assertIn("another replicator", next(said for said in late.stderr if "another" in said or "is fenced" in said))
+        old.client().write(put(b"x"))
+
     def stop_at_the_fence(self):
         """The request for the fence reaches a source that has just lost three writes."""
         source, target = self.pair(AS_ETCD)
@@ -816,6 +884,7 @@ class Promotion(StandbyTest):
         line.before(target.address().encode(), lambda: restore(source))
         self.refuses(standby(target, "promote"), 71, "The source may be fenced")
         self.assertEqual((running.wait(PATIENCE), state(source)["state"]), (71, "fenced"))
+        self.assertIn("may be fenced", state(target)["blockers"][0])
         return source, target
 
     def test_a_standby_that_has_stopped_lifts_its_fence_and_keeps_its_keys(self):

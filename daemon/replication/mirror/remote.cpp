@@ -115,12 +115,18 @@ bool remote::may_pass(const grpc_status& s) const {
   if (s.code == unauthenticated || mentions(s, "auth store is old") || mentions(s, "user name is empty"))
     return !side_.user.empty() || (side_.token && side_.token() != token_);
   return s.code == unavailable || s.code == deadline_exceeded || s.code == canceled || s.code == unknown ||
-         s.code == internal || mentions(s, "too many requests") || mentions(s, "corrupt cluster") ||
-         mentions(s, "for learner");
+         s.code == internal || mentions(s, "too many requests") ||
+         (outwaits_alarm_ && mentions(s, "corrupt cluster")) || mentions(s, "for learner");
 }
 
 grpc_status remote::attempt(const char* method, const MessageLite& request, MessageLite& answer) {
   return parse(attempt_bodies(method, {framed(request.SerializeAsString())}).front(), answer);
+}
+
+grpc_status remote::attempt_despite_alarm(const char* method, const MessageLite& request, MessageLite& answer) {
+  outwaits_alarm_ = false;
+  const absl::Cleanup ends = [this] { outwaits_alarm_ = true; };
+  return attempt(method, request, answer);
 }
 
 std::vector<grpc_reply> remote::attempt_bodies(const char* method, const std::vector<std::string>& bodies) {

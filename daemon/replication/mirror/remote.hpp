@@ -110,6 +110,9 @@ class remote {
   /// Returns only outcomes that another attempt would not change.
   [[nodiscard]] grpc_status attempt(const char* method, const google::protobuf::MessageLite& request,
                                     google::protobuf::MessageLite& answer);
+  /// Like attempt(), but it does not wait for the end of a CORRUPT alarm. It returns that refusal, as data_loss.
+  [[nodiscard]] grpc_status attempt_despite_alarm(const char* method, const google::protobuf::MessageLite& request,
+                                                  google::protobuf::MessageLite& answer);
   /// Like attempt(), for many calls in one round trip. The server may take them in any order.
   [[nodiscard]] std::vector<grpc_reply> attempt_bodies(const char* method, const std::vector<std::string>& bodies);
   template <class Answer, class Request>
@@ -169,6 +172,7 @@ class remote {
   progress shown_;
   std::function<void(progress)> after_interruption_;
   bool is_after_interruption_ = false; ///< that function runs
+  bool outwaits_alarm_ = true;
   std::optional<cluster_identity> expected_;
   std::set<std::size_t> strangers_;                            ///< the endpoints whose last connection led elsewhere
   std::optional<std::pair<std::size_t, grpc_status>> refusal_; ///< the turn and status of a refused log-in

@@ -35,15 +35,17 @@ class etcd_fence final : public fence {
   }
 
   bool confirm() override {
-    return std::ranges::count(alarms(), own_id(), &alarm::memberid) == std::ssize(fence_alarms) &&
-           mirror::revision_of(source_keys_.revision()) == target_.current();
+    if (std::ranges::count(alarms(), own_id(), &alarm::memberid) != std::ssize(fence_alarms)) return false;
+    demand_refusal();
+    return mirror::revision_of(source_keys_.revision()) == target_.current();
   }
 
   finding check() override { return members_.check(); }
 
-  void find_own() override {
+  bool find_own() override {
     found_ = alarms();
     std::erase_if(found_, [this](const alarm& a) { return !target_.owns_fence(a.memberid()); });
+    return !found_.empty();
   }
 
   void lift() override {
@@ -62,6 +64,19 @@ class etcd_fence final : public fence {
     if (answer[0].status.code != mirror::grpc_code::ok)
       throw refusal(source_.name() + " does not list its alarms: " + answer[0].status.text);
     return {answer[0].answer.alarms().begin(), answer[0].answer.alarms().end()};
+  }
+
+  /// The alarms have no effect if a late CORRUPT of an earlier attempt came before them. So this tries to delete an
+  /// empty range. A full etcd would refuse a transaction for another reason.
+  void demand_refusal() {
+    mirror::pb::DeleteRangeRequest request;
+    request.set_key("fence");
+    request.set_range_end(request.key());
+    mirror::pb::DeleteRangeResponse answer;
+    const mirror::grpc_status s = source_.attempt_despite_alarm("KV/DeleteRange", request, answer);
+    if (s.code == mirror::grpc_code::ok)
+      throw refusal("the source's alarms have not stopped its deletions. Try the promotion again");
+    if (s.code != mirror::grpc_code::data_loss) throw refusal(source_.name() + " does not prove its fence: " + s.text);
   }
 
   void refuse_others() {

@@ -24,7 +24,7 @@ class fence {
 
   /// Fences the source with the checkpoint's newest id, and returns its last revision. Throws a refusal.
   [[nodiscard]] virtual revision raise() = 0;
-  /// The standby has everything. False: the fence has not stood all the time.
+  /// The standby has everything. False: the fence has not stood all the time. Throws a refusal.
   [[nodiscard]] virtual bool confirm() = 0;
 
   enum class service : std::uint8_t {
@@ -43,8 +43,8 @@ class fence {
   /// Call it after confirm(). It also returns if the source is gone.
   [[nodiscard]] virtual finding check() = 0;
 
-  /// Finds the fences whose ids the checkpoint has. lift() removes only those.
-  virtual void find_own() = 0;
+  /// Finds the fences whose ids the checkpoint has. lift() removes only those. False: there are none.
+  virtual bool find_own() = 0;
   virtual void lift() = 0;
 };
 

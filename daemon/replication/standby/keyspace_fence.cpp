@@ -23,6 +23,8 @@ class keyspace_fence final : public fence {
         source_.load();
         if (source_.head().phase != kv::standby_phase::none && !is_own())
           throw refusal("the source is a standby itself, of " + source_.report().source);
+        // Fails if this attempt is over. Otherwise the fence cannot follow any later step at the source.
+        target_.send(kv::steps::note{});
         source_.report() = {.source = target_.name(), .as_of_ms = target_.unix_ms()};
         source_.notes() = {};
         source_.notes().set_accounts(target_.notes().accounts() != 0 ? unknown_accounts : 0);
@@ -45,9 +47,10 @@ class keyspace_fence final : public fence {
 
   finding check() override { return {}; }
 
-  void find_own() override {
+  bool find_own() override {
     source_.load();
     is_found_ = source_.head().phase != kv::standby_phase::none && is_own();
+    return is_found_;
   }
 
   void lift() override {

@@ -42,6 +42,7 @@ sighting lineage::look() {
     seen.latest = mirror::revision_of(status ? status->header().revision() : source_.revision());
     if (status) {
       seen.term = status->raftterm();
+      seen.has_alarms = !status->errors().empty();
       seen.applied = status->raftappliedindex();
       if (status->has_quorumd_history()) seen.history = status->quorumd_history();
     }

@@ -17,6 +17,7 @@ struct sighting {
   std::uint64_t term = 0;
   std::optional<std::uint64_t> applied{};             ///< its index, if the user may ask
   std::optional<mirror::pb::HistoryAnswer> history{}; ///< only quorumd has one
+  bool has_alarms = false;
 
   [[nodiscard]] bool is_standby() const { return history && history->is_standby(); }
 };

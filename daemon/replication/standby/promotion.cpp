@@ -47,6 +47,19 @@ void promotion::advance() {
   }
 }
 
+void promotion::reject_late_fence(const sighting& seen) {
+  if (is_requested() || target_.notes().fences().empty() || !(seen.is_standby() || seen.has_alarms)) return;
+  if (target_.notes().may_be_fenced()) return; // an abort has failed, and would fail again
+  try {
+    if (!the_fence().find_own()) return;
+  } catch (const failure&) {
+    return; // a user without the role root can follow, but cannot see a fence
+  }
+  target_.tell("the fence of an earlier promotion has arrived late, and is lifted");
+  target_.request({.to = kv::standby_request::abort, .from = kv::standby_request::none});
+  throw start_over{};
+}
+
 /// A stop stays in the report, because it warns that the standby may have the only copy of some writes.
 void promotion::note_trouble(std::string text) {
   if (target_.report().has_stopped()) return;

@@ -36,6 +36,9 @@ class promotion {
   /// Whether advance() has work, so that the caller should not wait long for events.
   [[nodiscard]] bool is_requested() const { return target_.head().request != kv::standby_request::none; }
   void advance();
+  /// Requests an abort if a fence of this standby stands without a promotion. The request for a fence can arrive after
+  /// the abort of its attempt, and no source can refuse it.
+  void reject_late_fence(const sighting& seen);
   /// Requests an abort in place of the promotion.
   [[noreturn]] void refuse(const std::string& why);
 

@@ -155,6 +155,7 @@ void replicator::resume() {
   const sighting seen = lineage_.look();
   judged_ = source_.cluster().interruptions();
   if (is_new) target_.notes() = {};
+  promotion_.reject_late_fence(seen);
   if (seen.is_standby() && (is_new || target_.notes().fence() != 0))
     throw failure("the source is a standby itself. If it is being promoted, run this again afterwards");
   if (is_new) {
@@ -229,6 +230,7 @@ void replicator::note_sighting(const sighting& seen, std::uint64_t before_ms) {
 void replicator::heartbeat() {
   const std::uint64_t before_ms = target_.unix_ms();
   const sighting seen = lineage_.look();
+  promotion_.reject_late_fence(seen);
   const std::optional<revision> compacted = target_.is_copying() ? std::nullopt : lineage_.new_compaction();
   check_source();
   note_sighting(seen, before_ms);

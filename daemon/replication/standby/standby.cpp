@@ -45,7 +45,8 @@ standing standing_of(standby_client& s) {
   all.members.append_range(s.notes().peers());
   if (all.is == stage::no_standby || all.is == stage::promoted) return all;
   if (r.has_stopped())
-    all.blockers.emplace_back("the standby has stopped");
+    all.blockers.emplace_back(s.may_have_fenced() ? "the standby has stopped, and the source may be fenced"
+                                                  : "the standby has stopped");
   else if (all.is == stage::fenced)
     all.blockers.push_back("it has moved to " + r.source + ", and no replicator follows that");
   else if (!all.has_replicator)

@@ -121,8 +121,13 @@ bool tenant_move::are_both_standbys() const {
   });
 }
 
-/// The faults have left a promotion at any stage. An abort or another promotion must end it.
+/// The faults have left a promotion at any stage. A replicator alone, an abort or another promotion must end it.
 void tenant_move::finish() {
+  if (random_.below(3) == 0) {
+    operator_.set_style(move_operator::style::follows);
+    if (!expect([this] { return !are_both_standbys(); }, "both places stay standbys, although a replicator runs"))
+      return;
+  }
   if (random_.coin()) {
     operator_.set_style(move_operator::style::promotes);
     if (random_.below(4) != 0) host_.until([this] { return are_both_standbys(); }, 5s);
