@@ -852,10 +852,9 @@ class Promotion(StandbyTest):
         self.addCleanup(self.end, asking)
         eventually(lambda: state(target)["state"] == "promoting" or asking.poll() is not None)
         self.replicator(source, target)
-        eventually(lambda: state(target)["state"] == "awaits_stop" or asking.poll() is not None)
-        if asking.poll() is not None:  # etcd 3.4 and 3.5 still took deletions, so it was aborted
-            eventually(lambda: not source.ctl("alarm", "list").stdout and not state(target)["blockers"])
-            self.begin_promotion(target)
+        asking.wait(PATIENCE)
+        eventually(lambda: not source.ctl("alarm", "list").stdout and not state(target)["blockers"])
+        self.begin_promotion(target)
         self.assert_refused(lambda: source.client().write(delete(b"a")), "corrupt")
         self.assertEqual(state(target)["keys"], 2)  # the replicator's own deletion names the key 'fence'
 

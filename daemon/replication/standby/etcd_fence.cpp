@@ -29,7 +29,12 @@ class etcd_fence final : public fence {
   revision raise() override {
     members_.note();
     refuse_others();
-    for (const mirror::pb::AlarmType type : fence_alarms) change_alarm(alarm_request::ACTIVATE, type, own_id());
+    const bool is_first = !has_alarm(mirror::pb::NOSPACE);
+    change_alarm(alarm_request::ACTIVATE, mirror::pb::NOSPACE, own_id());
+    // A member that restarts would then refuse writes, and the others would not.
+    if (is_first && has_alarm(mirror::pb::CORRUPT))
+      throw refusal("another CORRUPT alarm came first, which disables the fence. Try the promotion again");
+    change_alarm(alarm_request::ACTIVATE, mirror::pb::CORRUPT, own_id());
     refuse_others(); // another standby may have raised its alarm at the same time
     return mirror::revision_of(source_keys_.revision());
   }
@@ -66,8 +71,12 @@ class etcd_fence final : public fence {
     return {answer[0].answer.alarms().begin(), answer[0].answer.alarms().end()};
   }
 
-  /// The alarms have no effect if a late CORRUPT of an earlier attempt came before them. So this tries to delete an
-  /// empty range. A full etcd would refuse a transaction for another reason.
+  [[nodiscard]] bool has_alarm(mirror::pb::AlarmType type) {
+    return std::ranges::contains(alarms(), type, &alarm::alarm);
+  }
+
+  /// A replicator may have been killed before it saw that the alarms came in the wrong order. So this tries to delete
+  /// an empty range. A full etcd would refuse a transaction for another reason.
   void demand_refusal() {
     mirror::pb::DeleteRangeRequest request;
     request.set_key("fence");
