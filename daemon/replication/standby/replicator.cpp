@@ -54,9 +54,7 @@ void replicator::run() {
     } catch (const mirror::replaced_cluster&) {
       lineage_.consider_successor();
     } catch (const stopped& why) {
-      if (!plan_.overwrite) stop(why);
-      target_.tell(why.what());
-      must_copy_ = true;
+      meet_difference(why);
     }
     engine_.restart();
     feed_.reset();
@@ -109,8 +107,18 @@ void replicator::clear_obstacle() {
   target_.notes().set_obstacle(accounts_.failure_text().substr(0, obstacle_bytes_max));
 }
 
-void replicator::stop(const stopped& why) {
+/// The finding is void if the standby has changed meanwhile. It may even have been promoted, and its source
+/// overwritten.
+void replicator::meet_difference(const stopped& why) {
+  const std::uint64_t judged = target_.head().sequence;
   target_.load();
+  if (target_.head().sequence != judged) return;
+  if (!plan_.overwrite) stop(why);
+  target_.tell(why.what());
+  must_copy_ = true;
+}
+
+void replicator::stop(const stopped& why) {
   const std::string holds = target_.is_copying() ? "The standby holds a part of an earlier copy"
                                                  : "The standby holds " + phrases::counted(target_.keys(), "key") +
                                                        " at revision " + phrases::grouped(target_.current().value()) +

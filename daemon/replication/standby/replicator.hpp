@@ -39,6 +39,7 @@ class replicator {
   void check_source();
   void note_sighting(const sighting& seen, std::uint64_t before_ms);
   void heartbeat();
+  void meet_difference(const stopped& why);
   [[noreturn]] void stop(const stopped& why);
 
   const plan& plan_;
