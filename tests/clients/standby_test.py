@@ -840,23 +840,66 @@ class Promotion(StandbyTest):
             eventually(lambda c=source: c.client().write(put(b"x")))
             self.assert_exact(source, target)
 
-    def test_a_late_alarm_does_not_leave_etcd_open_for_deletions(self):
-        source, target = self.pair()
+    def ask_despite_a_late_alarm(self, source, target):
+        """The request for a promotion comes before a replicator can lift the CORRUPT alarm of an earlier one."""
         source.client().write(put(b"a"), put(b"fence"))
         _, deliver = self.hold_the_fence(source, target, ACTIVATE, ACTIVATE)
         self.end(self.abort_by_another(source, target))
         deliver()
         eventually(lambda: "CORRUPT" in source.ctl("alarm", "list").stdout)
-        # The request comes before a replicator can lift that alarm.
         asking = subprocess.Popen(standby(target, "promote"), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(self.end, asking)
         eventually(lambda: state(target)["state"] == "promoting" or asking.poll() is not None)
-        self.replicator(source, target)
-        asking.wait(PATIENCE)
+        return asking
+
+    def assert_the_next_fence_holds(self, source, target):
         eventually(lambda: not source.ctl("alarm", "list").stdout and not state(target)["blockers"])
         self.begin_promotion(target)
         self.assert_refused(lambda: source.client().write(delete(b"a")), "corrupt")
         self.assertEqual(state(target)["keys"], 2)  # the replicator's own deletion names the key 'fence'
+
+    def test_a_late_alarm_does_not_leave_etcd_open_for_deletions(self):
+        source, target = self.pair()
+        asking = self.ask_despite_a_late_alarm(source, target)
+        self.replicator(source, target)
+        asking.wait(PATIENCE)
+        self.assert_the_next_fence_holds(source, target)
+
+    def test_a_replicator_that_is_killed_between_alarms_in_the_wrong_order(self):
+        source, target = self.pair()
+        asking = self.ask_despite_a_late_alarm(source, target)
+        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+        first = concurrent.futures.Future()
+        line.before(ACTIVATE, lambda: freeze(first.result()))
+        first.set_result(self.replicator(line, target))
+        eventually(lambda: "NOSPACE" in source.ctl("alarm", "list").stdout)
+        self.end(first.result())
+        self.replicator(source, target)
+        eventually(lambda: asking.poll() is not None or state(target)["state"] == "awaits_stop")
+        if asking.poll() is None:  # from 3.6 on, the order does not matter
+            return self.assert_refused(lambda: source.client().write(delete(b"a")), "corrupt")
+        self.assertIn("have not stopped its deletions", asking.stderr.read())
+        return self.assert_the_next_fence_holds(source, target)
+
+    def test_a_late_replicator_does_not_judge_the_source_of_a_promoted_standby(self):
+        source, target = self.pair(AS_ETCD)
+        source.client().write(put(b"a"))
+        back_up(source)
+        source.client().write(put(b"b"))
+        self.end(self.following(source, target))
+        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+        is_held, passes = threading.Event(), threading.Event()
+        self.addCleanup(passes.set)
+        line.before(b"", lambda: (is_held.set(), passes.wait()))  # it has read the standby by its first request
+        late = self.replicator(line, target)
+        self.assertTrue(is_held.wait(PATIENCE))
+        freeze(late)
+        self.replicator(source, target)
+        run(standby(target, "promote"))
+        restore(source)
+        passes.set()
+        late.send_signal(signal.SIGCONT)
+        self.assertEqual(late.wait(PATIENCE), 0)
 
     def test_a_late_replicator_does_not_fence_a_source_that_has_come_back(self):
         old, new = self.pair(AS_ETCD)
