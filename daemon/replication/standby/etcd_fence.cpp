@@ -28,14 +28,9 @@ class etcd_fence final : public fence {
 
   revision raise() override {
     members_.note();
-    refuse_others();
-    const bool is_first = !has_alarm(mirror::pb::NOSPACE);
-    change_alarm(alarm_request::ACTIVATE, mirror::pb::NOSPACE, own_id());
-    // A member that restarts would then refuse writes, and the others would not.
-    if (is_first && has_alarm(mirror::pb::CORRUPT))
-      throw refusal("another CORRUPT alarm came first, which disables the fence. Try the promotion again");
-    change_alarm(alarm_request::ACTIVATE, mirror::pb::CORRUPT, own_id());
-    refuse_others(); // another standby may have raised its alarm at the same time
+    check_alarms();
+    for (const mirror::pb::AlarmType type : fence_alarms) change_alarm(alarm_request::ACTIVATE, type, own_id());
+    check_alarms(); // another alarm may have arrived at the same time
     return mirror::revision_of(source_keys_.revision());
   }
 
@@ -71,12 +66,8 @@ class etcd_fence final : public fence {
     return {answer[0].answer.alarms().begin(), answer[0].answer.alarms().end()};
   }
 
-  [[nodiscard]] bool has_alarm(mirror::pb::AlarmType type) {
-    return std::ranges::contains(alarms(), type, &alarm::alarm);
-  }
-
-  /// A replicator may have been killed before it saw that the alarms came in the wrong order. So this tries to delete
-  /// an empty range. A full etcd would refuse a transaction for another reason.
+  /// The list of alarms does not tell their order, so this tries to delete an empty range. A full etcd would refuse a
+  /// transaction for another reason.
   void demand_refusal() {
     mirror::pb::DeleteRangeRequest request;
     request.set_key("fence");
@@ -88,12 +79,19 @@ class etcd_fence final : public fence {
     if (s.code != mirror::grpc_code::data_loss) throw refusal(source_.name() + " does not prove its fence: " + s.text);
   }
 
-  void refuse_others() {
-    for (const alarm& a : alarms())
-      if (a.alarm() == mirror::pb::CORRUPT && !target_.owns_fence(a.memberid()))
+  /// A CORRUPT alarm without its NOSPACE alarm has arrived after its abort. The next NOSPACE alarm then disables the
+  /// fence, except at members that restart. So a refusal by one member proves nothing.
+  void check_alarms() {
+    const std::vector<alarm> all = alarms();
+    for (const alarm& a : all) {
+      if (a.alarm() != mirror::pb::CORRUPT) continue;
+      if (!target_.owns_fence(a.memberid()))
         throw refusal("the source has a CORRUPT alarm for " + hex64(a.memberid()) +
                       ". Either that member is corrupt, or another standby has fenced the source. If that standby is "
                       "lost, 'etcdctl alarm disarm' lifts its fence");
+      if (std::ranges::count(all, a.memberid(), &alarm::memberid) != std::ssize(fence_alarms))
+        throw refusal("an alarm of an earlier promotion came late, which disables the fence. Try the promotion again");
+    }
   }
 
   void change_alarm(alarm_request::AlarmAction action, mirror::pb::AlarmType type, std::uint64_t id) {
