@@ -57,6 +57,10 @@ def events_between(client, first, last):
     return [e for e in found if e.kv.mod_revision <= last]
 
 
+def alarm(etcd, **request):
+    return rpc.MaintenanceStub(etcd.client().channel).Alarm(rpc.AlarmRequest(**request))
+
+
 def conditions(target):
     rows = json.loads(quorumd("--endpoint", target.urls(), "status", "-w", "json", check=False).stdout)
     return {c["code"] for c in rows[0]["conditions"]}
@@ -580,7 +584,7 @@ class Promotion(StandbyTest):
         self.following(source, target)
         self.begin_promotion(target)
         for action in (rpc.AlarmRequest.ACTIVATE, rpc.AlarmRequest.DEACTIVATE):
-            rpc.MaintenanceStub(a.channel).Alarm(rpc.AlarmRequest(action=action, memberID=1, alarm=rpc.NOSPACE))
+            alarm(source, action=action, memberID=1, alarm=rpc.NOSPACE)
             self.assert_refused(lambda: a.write(delete(b"a")), "corrupt")
         source.ctl("role", "add", "late")
         eventually(lambda: "late" in quorumd("--endpoint", target.url(), "role", "list").stdout)
@@ -840,66 +844,94 @@ class Promotion(StandbyTest):
             eventually(lambda c=source: c.client().write(put(b"x")))
             self.assert_exact(source, target)
 
-    def ask_despite_a_late_alarm(self, source, target):
-        """The request for a promotion comes before a replicator can lift the CORRUPT alarm of an earlier one."""
+    def ask_despite_a_late_alarm(self, source, target, then):
+        """Asks for a promotion before a replicator can lift the CORRUPT alarm of an earlier one, whose id `then` gets."""
         source.client().write(put(b"a"), put(b"fence"))
         _, deliver = self.hold_the_fence(source, target, ACTIVATE, ACTIVATE)
         self.end(self.abort_by_another(source, target))
         deliver()
-        eventually(lambda: "CORRUPT" in source.ctl("alarm", "list").stdout)
+        then(eventually(lambda: alarm(source).alarms)[0].memberID)
         asking = subprocess.Popen(standby(target, "promote"), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(self.end, asking)
         eventually(lambda: state(target)["state"] == "promoting" or asking.poll() is not None)
+        self.replicator(source, target)
+        eventually(lambda: state(target)["state"] == "awaits_stop" or asking.poll() is not None)
         return asking
 
     def assert_the_next_fence_holds(self, source, target):
-        eventually(lambda: not source.ctl("alarm", "list").stdout and not state(target)["blockers"])
+        eventually(lambda: "CORRUPT" not in source.ctl("alarm", "list").stdout and not state(target)["blockers"])
         self.begin_promotion(target)
         self.assert_refused(lambda: source.client().write(delete(b"a")), "corrupt")
         self.assertEqual(state(target)["keys"], 2)  # the replicator's own deletion names the key 'fence'
 
     def test_a_late_alarm_does_not_leave_etcd_open_for_deletions(self):
-        source, target = self.pair()
-        asking = self.ask_despite_a_late_alarm(source, target)
-        self.replicator(source, target)
-        asking.wait(PATIENCE)
-        self.assert_the_next_fence_holds(source, target)
+        for is_full in (False, True):
+            source, target = self.pair()
+            asking = self.ask_despite_a_late_alarm(
+                source, target, lambda _, c=source, full=is_full: full and alarm(c, action="ACTIVATE", memberID=1, alarm="NOSPACE"))
+            self.assertIn("came late", asking.communicate(timeout=PATIENCE)[1])
+            self.assert_the_next_fence_holds(source, target)
 
-    def test_a_replicator_that_is_killed_between_alarms_in_the_wrong_order(self):
+    def test_both_alarms_of_a_fence_arrive_late_and_in_the_wrong_order(self):
         source, target = self.pair()
-        asking = self.ask_despite_a_late_alarm(source, target)
-        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
-        first = concurrent.futures.Future()
-        line.before(ACTIVATE, lambda: freeze(first.result()))
-        first.set_result(self.replicator(line, target))
-        eventually(lambda: "NOSPACE" in source.ctl("alarm", "list").stdout)
-        self.end(first.result())
-        self.replicator(source, target)
-        eventually(lambda: asking.poll() is not None or state(target)["state"] == "awaits_stop")
+        asking = self.ask_despite_a_late_alarm(source, target, lambda late: alarm(source, action="ACTIVATE", memberID=late, alarm="NOSPACE"))
         if asking.poll() is None:  # from 3.6 on, the order does not matter
-            return self.assert_refused(lambda: source.client().write(delete(b"a")), "corrupt")
-        self.assertIn("have not stopped its deletions", asking.stderr.read())
-        return self.assert_the_next_fence_holds(source, target)
+            self.assert_refused(lambda: source.client().write(delete(b"a")), "corrupt")
+        else:
+            self.assertIn("have not stopped its deletions", asking.stderr.read())
+            self.assert_the_next_fence_holds(source, target)
 
-    def test_a_late_replicator_does_not_judge_the_source_of_a_promoted_standby(self):
+    def frozen_at(self, line, target, request_part):
+        """Starts a replicator, and freezes it at this request to the source, which is lost."""
+        late, is_held, passes = concurrent.futures.Future(), threading.Event(), threading.Event()
+        self.addCleanup(passes.set)
+        line.before(request_part, lambda: (freeze(late.result()), is_held.set(), passes.wait()))
+        late.set_result(self.replicator(line, target))
+        return late.result(), is_held
+
+    def test_a_late_replicator_does_not_stop_at_the_source_of_a_promoted_standby(self):
         source, target = self.pair(AS_ETCD)
         source.client().write(put(b"a"))
         back_up(source)
         source.client().write(put(b"b"))
         self.end(self.following(source, target))
         line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
-        is_held, passes = threading.Event(), threading.Event()
-        self.addCleanup(passes.set)
-        line.before(b"", lambda: (is_held.set(), passes.wait()))  # it has read the standby by its first request
-        late = self.replicator(line, target)
+        late, is_held = self.frozen_at(line, target, b"")  # it has read the standby by its first request
         self.assertTrue(is_held.wait(PATIENCE))
-        freeze(late)
         self.replicator(source, target)
         run(standby(target, "promote"))
         restore(source)
-        passes.set()
         late.send_signal(signal.SIGCONT)
         self.assertEqual(late.wait(PATIENCE), 0)
+
+    def test_a_late_replicator_accepts_that_the_address_of_etcd_leads_to_the_promoted_standby(self):
+        source, target = self.pair()
+        source.client().write(put(b"a"))
+        line = self.enterContext(contextlib.closing(SlowLine(source, 0)))
+        late, is_held = self.frozen_at(line, target, ACTIVATE)
+        reaches(target, 2)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            promoting = pool.submit(self.promote, source, target)
+            self.assertTrue(is_held.wait(PATIENCE))
+            self.replicator(source, target)
+            promoting.result()
+        line.to = target.ip, target.port
+        late.send_signal(signal.SIGCONT)
+        self.assertEqual(late.wait(PATIENCE), 0)
+
+    def test_the_steps_of_another_replicator_do_not_excuse_a_restored_source(self):
+        source, target = self.pair()
+        source.client().write(put(b"a"))
+        back_up(source)
+        restored = self.cluster(ETCD)
+        run(["cp", "-a", "--sparse=always", str(source.folder / "backup"), str(restored.data())])
+        restored.start()
+        writer = Writer(source.address())
+        self.addCleanup(writer.ends.set)
+        writer.advances()
+        self.following(source, target)
+        far = self.enterContext(contextlib.closing(SlowLine(restored, 0.1)))
+        self.assertEqual(self.replicator(far, target).wait(PATIENCE), 71)
 
     def test_a_late_replicator_does_not_fence_a_source_that_has_come_back(self):
         old, new = self.pair(AS_ETCD)

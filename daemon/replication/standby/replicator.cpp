@@ -40,6 +40,16 @@ void replicator::run() {
   // A supervisor starts it again after a promotion. With another source, somebody wants a new standby.
   if (is_promoted() && target_.report().source != name_of_source(plan_.from)) steps_before_ = target_.head().sequence;
   lineage_.expect_known_source();
+  try {
+    replicate();
+  } catch (const failure&) {
+    // Another replicator may have promoted the standby meanwhile. What became of the source is then no fault.
+    target_.load();
+    if (!is_promoted()) throw;
+  }
+}
+
+void replicator::replicate() {
   while (!is_promoted()) {
     const coro::time_point began = target_.now();
     try {
@@ -54,7 +64,9 @@ void replicator::run() {
     } catch (const mirror::replaced_cluster&) {
       lineage_.consider_successor();
     } catch (const stopped& why) {
-      meet_difference(why);
+      if (!plan_.overwrite) stop(why);
+      target_.tell(why.what());
+      must_copy_ = true;
     }
     engine_.restart();
     feed_.reset();
@@ -107,18 +119,8 @@ void replicator::clear_obstacle() {
   target_.notes().set_obstacle(accounts_.failure_text().substr(0, obstacle_bytes_max));
 }
 
-/// The finding is void if the standby has changed meanwhile. It may even have been promoted, and its source
-/// overwritten.
-void replicator::meet_difference(const stopped& why) {
-  const std::uint64_t judged = target_.head().sequence;
-  target_.load();
-  if (target_.head().sequence != judged) return;
-  if (!plan_.overwrite) stop(why);
-  target_.tell(why.what());
-  must_copy_ = true;
-}
-
 void replicator::stop(const stopped& why) {
+  target_.load();
   const std::string holds = target_.is_copying() ? "The standby holds a part of an earlier copy"
                                                  : "The standby holds " + phrases::counted(target_.keys(), "key") +
                                                        " at revision " + phrases::grouped(target_.current().value()) +

@@ -26,6 +26,7 @@ class replicator {
   using engine = replication::engine<std::uint64_t, source_changes>;
 
   [[nodiscard]] bool is_promoted() const;
+  void replicate();
   void advance();
   void resume();
   void wait_for_other_replicator();
@@ -39,7 +40,6 @@ class replicator {
   void check_source();
   void note_sighting(const sighting& seen, std::uint64_t before_ms);
   void heartbeat();
-  void meet_difference(const stopped& why);
   [[noreturn]] void stop(const stopped& why);
 
   const plan& plan_;
