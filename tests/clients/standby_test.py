@@ -734,11 +734,12 @@ class Promotion(StandbyTest):
     def test_force_needs_a_lost_source_and_bumps_the_revision(self):
         source, target = self.pair()
         lease = lock(source.client(), 0, 300)
-        self.following(source, target)
+        running = self.following(source, target)
         self.refuses(standby(target, "promote", "--force"), 2, "the source still answers")
         source.kill(0)
         eventually(lambda: not state(target)["replicator"])
         run(standby(target, "promote", "--force"))
+        self.assertEqual(running.wait(PATIENCE), 0)
         b = target.client()
         self.assertEqual((b.write(put(b"x")), b.lease(lease)[0]), (1_000_000_003, 300))
         self.assert_refused(lambda: b.range(key=b"x", revision=2), "compacted")

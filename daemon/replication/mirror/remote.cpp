@@ -175,6 +175,7 @@ std::vector<grpc_reply> remote::insist(const char* method, const std::vector<std
     if (cluster_ != 0 && !side_.gives_up && told.size() < reasons_told_max && told.insert(s.text).second)
       side_.tell(name() + ": " + s.text + ". Trying until an endpoint answers");
     side_.thread.sleep(std::chrono::milliseconds(std::min<std::size_t>(20 * failed, 500)));
+    if (before_repetition_) before_repetition_();
   }
   return replies;
 }

@@ -106,6 +106,8 @@ class remote {
   /// A call that had to be repeated runs this before it returns, with the progress until then. shown() begins anew. The
   /// function may throw, and make calls, which do not run it again.
   void after_interruption(std::function<void(progress)> f) { after_interruption_ = std::move(f); }
+  /// A call runs this before each repetition. The function may throw, which ends the call.
+  void before_repetition(std::function<void()> f) { before_repetition_ = std::move(f); }
 
   /// Returns only outcomes that another attempt would not change.
   [[nodiscard]] grpc_status attempt(const char* method, const google::protobuf::MessageLite& request,
@@ -171,6 +173,7 @@ class remote {
   std::uint64_t cluster_ = 0;
   progress shown_;
   std::function<void(progress)> after_interruption_;
+  std::function<void()> before_repetition_;
   bool is_after_interruption_ = false; ///< that function runs
   bool outwaits_alarm_ = true;
   std::optional<cluster_identity> expected_;

@@ -40,6 +40,9 @@ void replicator::run() {
   // A supervisor starts it again after a promotion. With another source, somebody wants a new standby.
   if (is_promoted() && target_.report().source != name_of_source(plan_.from)) steps_before_ = target_.head().sequence;
   lineage_.expect_known_source();
+  source_.cluster().before_repetition([this] {
+    if (target_.has_opened_since()) throw start_over{}; // by force, so the source may never answer
+  });
   try {
     replicate();
   } catch (const failure&) {

@@ -152,6 +152,14 @@ void standby_client::load() {
   adopt_report();
 }
 
+bool standby_client::has_opened_since() {
+  const client::client_body question = kv::command(kv::standby_question());
+  const client::call_result answer =
+      side_.thread.result_of(side_.loop, ask(&question, side_.timeout, client::client::repeat::idempotent));
+  const auto* const state = client::reply_of<kv::standby_answer>(answer);
+  return state != nullptr && state->head->phase == kv::standby_phase::none && state->head->sequence > head().sequence;
+}
+
 kv::step_outcome standby_client::attempt(step_body what) {
   const std::uint64_t after = head().sequence;
   notes_.set_writer(writer_);

@@ -44,6 +44,8 @@ class standby_client {
 
   /// Reads the state, and forgets unsent changes of the report and the checkpoint.
   void load();
+  /// Whether the standby has been promoted since the last answer. It asks once, and keeps the state of that answer.
+  [[nodiscard]] bool has_opened_since();
   // The state as of the last answer.
   [[nodiscard]] const kv::standby_head& head() const { return *state_.head; }
   [[nodiscard]] revision current() const { return current_; }
