@@ -134,8 +134,10 @@ result<snapshot_file> snapshot_writer::finish() {
   if (!synced) return synced.error();
   QUORUMD_INVARIANT(s.synced == s.written && s.buffer.empty(),
                     "a snapshot is durable before its name lets the log recycle the entries that it covers");
+  result<snapshot_file> published = publish_file(s.fs, s.directory, s.path, s.info, s.written);
+  if (!published) return s.fail(published.error()).error(); // a full XFS refuses even a rename
   s.file.reset();
-  return publish_file(s.fs, s.directory, s.path, s.info, s.written);
+  return published;
 }
 
 result<void> move_snapshot(file_system& fs, const std::string& directory, const snapshot_file& of, cluster_id cluster) {

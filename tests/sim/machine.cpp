@@ -13,10 +13,13 @@ machine::machine(cluster& c, node_id i, prng p)
     , id(i)
     , disk(c.clock(), i.value(), p)
     , random_(p.fork(1)) {
-  if (c.the_plan().xfs) disk.files().set_creation_room(c.the_plan().wal.start_room_bytes / 2);
+  if (c.the_plan().xfs) disk.files().set_room_for_names(c.the_plan().wal.start_room_bytes / 2);
   // Freeing a large file takes a real disk up to a second. A loop that waited for it could not serve requests.
   disk.memory().set_on_freed([this](const std::string& path) {
     if (now == phase::up && !owner.clock().in_job()) blame("blocks a loop until the disk has freed " + path);
+  });
+  disk.set_on_leak([this](const std::string& path) {
+    if (now == phase::up) blame("has left the unfinished snapshot " + path);
   });
 }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string>
 #include <utility>
 
 namespace quorumd::sim {
@@ -31,6 +32,8 @@ class sim_disk {
   void set_on_named(std::function<void()> f) { on_named_ = std::move(f); }
   /// Sets a function that is called for each write to a segment of the log that has become durable.
   void set_on_logged(std::function<void(std::span<const std::byte>)> f) { on_logged_ = std::move(f); }
+  /// Sets a function that is called with an unfinished snapshot that is still there when its group begins another one.
+  void set_on_leak(std::function<void(const std::string&)> f) { on_leak_ = std::move(f); }
   /// The time of the last change or sync of a segment.
   [[nodiscard]] coro::time_point logged_at() const { return logged_at_; }
   /// Replaces the disk by an empty one.
@@ -55,6 +58,7 @@ class sim_disk {
 
  private:
   testing::memory_files::fault before(const testing::memory_files::operation& o);
+  void find_leak(const std::string& created) const;
 
   scheduler& clock_;
   std::uint64_t owner_;
@@ -65,6 +69,7 @@ class sim_disk {
   std::function<void()> on_freeze_;
   std::function<void()> on_named_;
   std::function<void(std::span<const std::byte>)> on_logged_;
+  std::function<void(const std::string&)> on_leak_;
   coro::time_point logged_at_;
   bool named_ = false; ///< and nothing has changed since
   std::uint64_t moved_bytes_ = 0;

@@ -48,11 +48,16 @@ class slow_file final : public storage::file {
 
 } // namespace
 
+bool sim_files::lacks_room_for(const std::string& name) {
+  if (room_for_names_ == 0) return false;
+  const result<std::uint64_t> free = under_.free_bytes(name);
+  return free && *free < room_for_names_ && !under_.open(name, mode::read);
+}
+
 result<std::unique_ptr<storage::file>> sim_files::open(const std::string& path, mode m) {
   fiber::pause();
-  if (creation_room_ != 0 && (m == mode::create || m == mode::truncate))
-    if (const auto free = under_.free_bytes(path); free && *free < creation_room_ && !under_.open(path, mode::read))
-      return storage::error(storage::error_code::no_space, path, "the disk has no room for another file");
+  if ((m == mode::create || m == mode::truncate) && lacks_room_for(path))
+    return storage::error(storage::error_code::no_space, path, "the disk has no room for another file");
   result<std::unique_ptr<storage::file>> opened = under_.open(path, m);
   if (!opened) return opened;
   return std::unique_ptr<storage::file>(std::make_unique<slow_file>(std::move(*opened)));
@@ -60,6 +65,7 @@ result<std::unique_ptr<storage::file>> sim_files::open(const std::string& path, 
 
 result<void> sim_files::rename(const std::string& from, const std::string& to) {
   fiber::pause();
+  if (lacks_room_for(to)) return storage::error(storage::error_code::no_space, from, "the disk has no room for a name");
   return under_.rename(from, to);
 }
 

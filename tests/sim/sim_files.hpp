@@ -17,8 +17,8 @@ class sim_files final : public storage::file_system {
   /// `under` receives the calls and must outlive this object, but none of its files need be open.
   explicit sim_files(storage::file_system& under)
       : under_(under) {}
-  /// Like XFS, it then creates not even an empty file unless so many bytes are free.
-  void set_creation_room(std::uint64_t bytes) { creation_room_ = bytes; }
+  /// Like XFS, it then neither creates nor renames a file unless so many bytes are free.
+  void set_room_for_names(std::uint64_t bytes) { room_for_names_ = bytes; }
 
   [[nodiscard]] storage::result<std::unique_ptr<storage::file>> open(const std::string& path, mode m) override;
   [[nodiscard]] storage::result<void> rename(const std::string& from, const std::string& to) override;
@@ -30,8 +30,10 @@ class sim_files final : public storage::file_system {
   [[nodiscard]] storage::result<std::uint64_t> free_bytes(const std::string& path) override;
 
  private:
+  [[nodiscard]] bool lacks_room_for(const std::string& name);
+
   storage::file_system& under_;
-  std::uint64_t creation_room_ = 0;
+  std::uint64_t room_for_names_ = 0;
 };
 
 } // namespace quorumd::sim

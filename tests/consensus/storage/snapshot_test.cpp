@@ -370,6 +370,18 @@ TEST_CASE("a snapshot on a full volume returns no_space and leaves no file") {
   CHECK(disk.paths().size() == 1);
 }
 
+TEST_CASE("a snapshot leaves no unfinished file, whichever of its calls finds no space") {
+  for (std::uint64_t failing = 1;; ++failing) {
+    CAPTURE(failing);
+    memory_files disk;
+    disk.set_hook([failing](const memory_files::operation& o) {
+      return o.number == failing ? memory_files::fault::no_space : memory_files::fault::none;
+    });
+    if (write_snapshot(disk, 10)) break;
+    for (const std::string& path : disk.paths()) CHECK_FALSE(path.ends_with(snapshot_unfinished));
+  }
+}
+
 TEST_CASE("a snapshot whose sync fails is not published") {
   memory_files disk;
   disk.set_hook([](const memory_files::operation& o) {
