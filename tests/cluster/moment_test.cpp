@@ -15,7 +15,7 @@ struct moment {
   const char* when; ///< the moment, as in shim/journal.hpp
 };
 
-constexpr std::size_t words_a_moment = 20000; // maximum
+constexpr std::size_t words_a_moment = 100000; // at most; the log may fill several segments before it recycles one
 constexpr std::size_t words_a_piece = 500;
 
 /// Small segments and frequent snapshots, so that each moment comes soon.

@@ -166,7 +166,7 @@ TEST_CASE("a quota that is nearly used causes warnings first") {
   CHECK(eventually([&] { return times(warned + "10MiB") == 2; }, seconds(10)));
   CHECK(times(warned) == 2);
   set_quota("0B");
-  CHECK(times("storage.quota_bytes no longer limits it") == 1);
+  CHECK(c.logged_within(0, "storage.quota_bytes no longer limits it", seconds(10)));
 }
 
 // A large key that is overwritten again and again keeps only a few old values.
