@@ -2,6 +2,7 @@
 
 SEED and STEPS in the environment choose the random runbooks."""
 
+import itertools
 import json
 import os
 import random
@@ -622,6 +623,16 @@ class Kills(TakeoverTest):
                 self.assertEqual(c.start().halt_with_pairs(), expected, f"{name}, fsync {count}")
                 self.assertFalse((c.data() / "import.db").exists())
             self.assertGreater(count, 5, name)
+
+    def test_two_kills_in_a_row_during_an_import(self):
+        saved = self.backup()
+        c = self.site(AS_ETCD).start().write(AB).halt()
+        c.sh("cp -a . ../paired")
+        for first, second in itertools.product(range(10, 17), range(1, 5)):
+            c.sh("rm -rf ./*; cp -a --sparse=always ../paired/. .").put_restored_member(saved)
+            c.start_and_kill("fsync", first)
+            c.start_and_kill("fsync", second)
+            self.assertEqual(c.start().halt_with_pairs(), A, (first, second))
 
     def test_random_runbooks(self):
         """etcd does each step too. If quorumd refuses, both continue with a restore."""

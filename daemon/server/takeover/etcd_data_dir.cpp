@@ -157,8 +157,9 @@ storage::result<void> etcd_data_dir::plan(config::etcd_flags& flags) {
 /// An import is complete once `member` has its mark and import.db is renamed. Before that, its source still exists.
 storage::result<void> etcd_data_dir::take_back_import(std::optional<etcd_pairing>& own) {
   const std::optional<etcd_pairing>& mark = member_.mark();
+  // The mark is ahead if a start that was to finish the import was interrupted too.
   finishes_import_ =
-      has_node(node_) && !may_exist(import_) && mark && mark->id == own->id && mark->starts == own->starts;
+      has_node(node_) && !may_exist(import_) && mark && mark->id == own->id && mark->starts >= own->starts;
   if (finishes_import_) return {};
   if (has_node(node_) && !may_exist(import_) && !member_.has_database())
     return refusal("an import into 'quorumd' was interrupted, and its source is gone. To start without data, move "
