@@ -740,6 +740,7 @@ class Promotion(StandbyTest):
         eventually(lambda: not state(target)["replicator"])
         run(standby(target, "promote", "--force"))
         self.assertEqual(running.wait(PATIENCE), 0)
+        self.assertNotIn("another replicator", running.stderr.read())
         b = target.client()
         self.assertEqual((b.write(put(b"x")), b.lease(lease)[0]), (1_000_000_003, 300))
         self.assert_refused(lambda: b.range(key=b"x", revision=2), "compacted")

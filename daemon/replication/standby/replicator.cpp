@@ -77,7 +77,8 @@ void replicator::replicate() {
     leases_.forget();
     target_.sleep(50ms);
     target_.load();
-    if ((has_claimed_ || target_.own_steps() != yielded_after_) && !target_.is_own()) wait_for_other_replicator();
+    const bool has_stepped = has_claimed_ || target_.own_steps() != yielded_after_;
+    if (has_stepped && !target_.is_own() && !is_promoted()) wait_for_other_replicator();
   }
 }
 

@@ -156,6 +156,7 @@ bool standby_client::has_opened_since() {
   const client::client_body question = kv::command(kv::standby_question());
   const client::call_result answer =
       side_.thread.result_of(side_.loop, ask(&question, side_.timeout, client::client::repeat::idempotent));
+  if (answer.has_error() && answer.error().refuses_log_in()) throw failure(explain(answer.error()));
   const auto* const state = client::reply_of<kv::standby_answer>(answer);
   return state != nullptr && state->head->phase == kv::standby_phase::none && state->head->sequence > head().sequence;
 }
