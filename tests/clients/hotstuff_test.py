@@ -588,6 +588,13 @@ class Charters(Case):
                 self.agree(c.members)
                 self.assertEqual(c.members[3].keys(), "m2/a\t1\nm4/a\t2\n")
 
+    def test_a_backup_leaves_no_copy_on_the_member(self):
+        m = self.started().members[0]
+        m.cli("snapshot", "save", folder() / "first.snap")
+        self.assertTrue(any((m.data / "backups").glob("*.snap")))
+        eventually(lambda: not any((m.data / "backups").glob("*.snap")), 60)
+        m.cli("snapshot", "save", folder() / "second.snap")
+
     def test_status_says_that_too_few_members_have_the_backup(self):
         backup = folder() / "own.snap"
         self.started().members[0].cli("snapshot", "save", backup)

@@ -165,6 +165,7 @@ void hotstuff_snapshots::maintain() {
   pull_.maintain();
   lender_.maintain();
   copies_.maintain();
+  if (copies_.is_idle()) backups_.discard();
   if (newest_) scrub_.maintain(newest_->summary.height);
   if (!pull_.busy()) pull_if_needed();
   if (context_.now() < reported_at_ + report_every) return;

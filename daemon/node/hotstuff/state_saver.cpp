@@ -3,6 +3,7 @@
 #include "consensus/types/invariant.hpp"
 #include "daemon/node/hotstuff/chain_log.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorumd::node {
@@ -21,6 +22,19 @@ void state_saver::abandon() {
   abandoned_ = true;
   source_.reset();
   changed_.set();
+}
+
+void state_saver::discard() {
+  if (busy_ || !saved_) return;
+  busy_ = true;
+  context_.tasks.spawn(remove(std::exchange(saved_, {})));
+}
+
+coro::task<void> state_saver::remove(log_index last) {
+  auto job = [&] { return storage::remove_snapshots_below(place_.files, place_.directory, place_.group, last.next()); };
+  const auto removed = co_await context_.on_worker(std::move(job));
+  busy_ = false;
+  if (!removed) context_.observer.snapshot_failed("an old snapshot stays: " + removed.error().message());
 }
 
 bool state_saver::hurries() const {
@@ -72,6 +86,7 @@ coro::task<void> state_saver::run(storage::snapshot_info info, std::optional<con
   };
   const auto kept = co_await context_.on_worker(std::move(finish));
   busy_ = false;
+  if (kept) saved_ = std::max(saved_, info.mark.index);
   if (!kept) context_.observer.snapshot_failed(kept.error().message());
   if (!kept && kept.error().code == storage::error_code::no_space) context_.outside.wal.report_no_space(kept.error());
   if (!abandoned_) last_failure_ = kept ? "" : kept.error().message();

@@ -27,12 +27,15 @@ class state_saver {
   void log_persisted() { changed_.set(); }
   /// The store is about to go, or is corrupt. The snapshot ends without a word.
   void abandon();
+  /// Removes the last snapshot, if there is one and no other is under way.
+  void discard();
   /// Whether memory is so scarce that the snapshot in progress must not pause.
   [[nodiscard]] bool hurries() const;
 
  private:
   [[nodiscard]] coro::task<void> run(storage::snapshot_info info, std::optional<content_digest> sum);
   [[nodiscard]] coro::task<storage::result<void>> write(storage::snapshot_writer* to, content_digest* sum);
+  [[nodiscard]] coro::task<void> remove(log_index last);
 
   const hotstuff_context& context_;
   const snapshot_place& place_;
@@ -42,6 +45,7 @@ class state_saver {
   coro::event changed_;
   std::optional<snapshot_source> source_;
   wire::byte_buffer block_;
+  log_index saved_; ///< the last snapshot; 0: none
   bool busy_ = false;
   bool abandoned_ = false;
 };

@@ -54,6 +54,7 @@ std::optional<snapshot_answer> snapshot_copies::objection(const admission& a) {
 
 void snapshot_copies::ask(const client::snapshot_request& r, receiver done, format f) {
   const std::uint64_t ticket = ++tickets_;
+  asked_ = context_.loop.now();
   if (const auto no = objection(context_.admitted)) return done(*no);
   if (r.handle != 0) {
     const auto found = copies_.find(r.handle);
@@ -176,6 +177,10 @@ void snapshot_copies::maintain() {
     const copy& c = each.second;
     return !c.busy && (now - c.asked > idle_max || c.index < needed);
   });
+}
+
+bool snapshot_copies::is_idle() const {
+  return copies_.empty() && opening_ == 0 && context_.loop.now() - asked_ > idle_max;
 }
 
 void snapshot_copies::end() {

@@ -51,6 +51,8 @@ class snapshot_copies {
   [[nodiscard]] static std::optional<snapshot_answer> objection(const admission& a);
   /// Closes snapshots that nobody copies any more; called a few times a second.
   void maintain();
+  /// Whether no client has needed a snapshot for `idle_max`.
+  [[nodiscard]] bool is_idle() const;
   /// Answers every client: the node stops.
   void end();
 
@@ -87,6 +89,7 @@ class snapshot_copies {
   std::map<std::uint64_t, copy> copies_;      ///< by handle
   std::size_t opening_ = 0;
   std::uint64_t tickets_ = 0;
+  coro::time_point asked_;
 };
 
 } // namespace quorumd::node
