@@ -46,7 +46,7 @@ void replicator::run() {
   try {
     replicate();
   } catch (const failure&) {
-    // Another replicator may have promoted the standby meanwhile. What became of the source is then no fault.
+    // Another replicator may have promoted the standby meanwhile. The source then no longer matters.
     target_.load();
     if (!is_promoted()) throw;
   }
