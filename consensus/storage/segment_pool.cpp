@@ -396,9 +396,10 @@ result<void> segment_pool::fill() {
     add_spare(std::move(p.where), &wal_stats::segments_prepared);
     return {};
   }
-  if (done.error().code != error_code::no_space) return done;
+  // After a failed sync, the cache may show the next start a size that never becomes durable.
   p.file.reset();
   const result<void> removed = fs_.remove(p.where.path);
+  if (done.error().code != error_code::no_space) return done;
   if (!removed) return removed;
   met_full_volume(done.error(), options_.segment_bytes);
   return {};
@@ -639,7 +640,9 @@ space_status segment_pool::space() const {
   s.needed_bytes = free_bytes_wanted();
   s.message = why_ + "; quorumd refuses puts until the volume of " + directory_ + " has " +
               std::to_string(s.needed_bytes) + " bytes free (" + std::to_string(free_) +
-              " at the last check): free some space, or delete keys and compact";
+              " at the last check): free some space, or ";
+  // Deletes free space only through a snapshot, and only a group with a claim takes one for that purpose.
+  s.message += budget_.has_claims() ? "delete keys and compact" : "enlarge the volume";
   return s;
 }
 

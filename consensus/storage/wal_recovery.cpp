@@ -292,8 +292,12 @@ result<std::unique_ptr<file>> recovery::prepare_fresh(std::uint64_t first_bytes)
   }
   result<std::unique_ptr<file>> f = fresh_file(path_of(last_ + 1));
   if (!f) return f;
-  if (const result<void> sized = size_fresh(**f, first_bytes); !sized) return sized.error();
-  return f;
+  const result<void> sized = size_fresh(**f, first_bytes);
+  if (sized) return f;
+  f->reset();
+  // After a failed sync, the cache may show the next start a size that never becomes durable.
+  if (sized.error().code == error_code::io) (void)fs_.remove(path_of(last_ + 1));
+  return sized.error();
 }
 
 /// Starts the new segment durably. Renames it over the last segment if it replaces that one.

@@ -281,7 +281,8 @@ void log_observer::space_changed(bool accepting, const std::string& detail) {
   if (accepting)
     telemetry::info("disk_has_space", "there is enough disk space again: puts are accepted");
   else
-    telemetry::error("disk_full", "puts are refused; deletes and compactions still work: {reason}", detail);
+    telemetry::error("disk_full", "puts are refused; {} still work: {reason}",
+                     by_charter_ ? "deletes" : "deletes and compactions", detail);
 }
 void log_observer::memory_full(const std::string& why) {
   if (why.empty())

@@ -293,6 +293,29 @@ TEST_CASE_FIXTURE(written_log, "a seal that cannot be written stays only while i
   CHECK(seal_file(*after_power_cut(), wal_directory).read()->value().groups.at(g1).last.index == log_index(4));
 }
 
+// The cache outlives the process, so the second start still sees what the failed sync has lost.
+TEST_CASE("a failed sync of a new segment, a restart and a power cut do not look like a lost end") {
+  for (std::uint64_t failing = 1, syncs = 1; failing <= syncs; ++failing) {
+    CAPTURE(failing);
+    memory_files disk;
+    syncs = 0;
+    disk.set_hook([&](const memory_files::operation& o) {
+      const bool fails = o.call == memory_files::call::sync && o.path.ends_with(".log") && ++syncs == failing;
+      return fails ? memory_files::fault::io : memory_files::fault::none;
+    });
+    counting_entropy random(1);
+    if (auto opened = wal::open(disk, wal_directory, small_options(), random, std::span<const group_snapshot>()))
+      running_wal(std::move(*opened), {g1}).pump();
+    syncs += syncs == failing ? 1 : 0; // a failure hides the later syncs
+    disk.set_hook({});
+    REQUIRE(start_wal(disk, 2));
+    disk.crash(failing, memory_files::loss::everything);
+    const auto log = start_wal(disk, 3);
+    REQUIRE(log);
+    CHECK_FALSE((*log)->lacks_entries());
+  }
+}
+
 TEST_CASE("a seal has the documented bytes") {
   memory_files disk;
   REQUIRE(disk.make_directory(wal_directory).has_value());

@@ -68,7 +68,7 @@ TEST_CASE("a full volume refuses puts, keeps the reserve for votes and compactio
   const space_status s = (*log)->space();
   CHECK(s.volume == wal_directory);
   CHECK(s.needed_bytes >= 16 * 1024);
-  CHECK(s.message.contains("free some space"));
+  CHECK(s.message.contains("free some space, or enlarge the volume"));
   CHECK(log->done.persisted[g1] == raft::write_number(n));
   CHECK_FALSE((*log)->failed());
 
