@@ -124,6 +124,7 @@ TEST_CASE("history yields if long keys make its snapshot too large for the volum
   p.snapshot_worker.per_mib = 5ms;
   p.group.initial.history_bytes_max = 64 * mebibyte;
   p.group.snapshots.every_entries = 50'050;
+  p.earlier_starts = 1; // it then writes plain snapshots, which do not compress the repeated key
   world w(p);
   const node_id id = w.cluster().leader();
   const std::string key(1000, 'k');
