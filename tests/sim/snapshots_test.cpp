@@ -1,9 +1,11 @@
+#include "daemon/node/control/control_plane.hpp"
 #include "daemon/node/group/group.hpp"
 #include "tests/sim/snapshot_world.hpp"
 #include "tests/support/noise.hpp"
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -97,10 +99,29 @@ TEST_CASE("a transfer continues after its stream breaks, and succeeds although t
 TEST_CASE("a compressed transfer needs few bytes, and continues after its stream breaks") {
   plan p = slow_snapshots();
   p.packers = UINT64_MAX;
+  p.earlier_starts = 1;
   world w(std::move(p));
-  const node_id behind = w.follower();
+  // One member keeps its earlier version, so that the files are plain and only the transfer compresses them.
+  const node_id earlier = w.cluster().leader();
+  for (const node_id id : w.cluster().members()) {
+    if (id == earlier) continue;
+    w.cluster().crash(id, false, 100ms, "the test");
+    w.go_on(5s);
+  }
+  node::node& n = w.cluster().the_node(earlier);
+  n.call([&n](node::keyspace&) {
+    n.the_control_plane().admin().transfer({}, n.group_loop().now() + 2s, [](const node::member_answer&) {});
+  });
+  w.go_on(5s);
   const node_id leader = w.cluster().leader();
-  w.leave_behind(behind, 48);
+  REQUIRE(leader != earlier);
+  const std::vector<node_id> all = w.cluster().members();
+  const node_id behind = *std::ranges::find_if(all, [&](node_id id) { return id != leader && id != earlier; });
+  w.cluster().crash(behind, false, 10'000h, "the test");
+  const std::string value(mebibyte / 4, 'v');
+  for (int i = 0; i != 48; ++i) w.add(kv::put{.key = "key" + std::to_string(i), .value = value, .lease = {}});
+  w.submit();
+  REQUIRE(w.until([&] { return w.core(leader).first_index() > log_index(40); }, 1000s));
   w.cluster().heal();
   REQUIRE(arrived(w, behind, 6 * mebibyte));
   w.cluster().network().cut(leader.value(), behind.value());
