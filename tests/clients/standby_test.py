@@ -861,7 +861,8 @@ class Promotion(StandbyTest):
         return asking
 
     def assert_the_next_fence_holds(self, source, target):
-        eventually(lambda: "CORRUPT" not in source.ctl("alarm", "list").stdout and not state(target)["blockers"])
+        # Only a full etcd's own alarm may stay.
+        eventually(lambda: all(a.memberID == 1 for a in alarm(source).alarms) and not state(target)["blockers"])
         self.begin_promotion(target)
         self.assert_refused(lambda: source.client().write(delete(b"a")), "corrupt")
         self.assertEqual(state(target)["keys"], 2)  # the replicator's own deletion names the key 'fence'

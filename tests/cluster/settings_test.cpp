@@ -167,6 +167,7 @@ TEST_CASE("a quota that is nearly used causes warnings first") {
   CHECK(times(warned) == 2);
   set_quota("0B");
   CHECK(c.logged_within(0, "storage.quota_bytes no longer limits it", seconds(10)));
+  CHECK(times("storage.quota_bytes no longer limits it") == 1);
 }
 
 // A large key that is overwritten again and again keeps only a few old values.
