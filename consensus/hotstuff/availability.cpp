@@ -172,7 +172,9 @@ batch_pool::rating availability::rate(lane& l, const batch_pool::run& r) {
     const seat_set holders = all_holders_of(b);
     progress& p = progress_of(l, b);
     sum += b.size();
-    if (found.with_quorum + 1 != b.sequence || !view_.members.is_quorum(holders)) {
+    // A leader cannot propose the batch that it has lost in a restart. So its new batch may replace that one.
+    const bool is_lost = b.origin == view_.leader() && b.origin != view_.self && lacks(b.origin, b);
+    if (is_lost || found.with_quorum + 1 != b.sequence || !view_.members.is_quorum(holders)) {
       p.with_quorum = never;
     } else {
       if (p.with_quorum == never) {

@@ -35,4 +35,30 @@ TEST_CASE("a batch from before a restart that loses does not stall its origin") 
   CHECK(last == second);
 }
 
+TEST_CASE("a leader that has lost a heavy batch in a restart replaces it, and stays the leader") {
+  const toy_cluster cluster{.rows = {{1, 1, 1, 1}}, .names_from = epoch_number(1)};
+  std::deque<bare_member> members;
+  for (std::size_t seat = 0; seat < cluster.size(); ++seat) members.emplace_back(cluster, seat);
+  millis now{};
+  const auto run_for = [&](millis length) {
+    for (const millis until = now + length; now < until; now += millis(50))
+      for (bare_member& m : members)
+        for (const outgoing& o : m.flush(now).messages)
+          for (const node_id to : o.to) members[to.value() - 1].engine().take(m.id(), o.what);
+  };
+  run_for(base_timeout);
+  const view_number view = members[0].engine().view();
+  bare_member& leader = members[members[0].engine().leader().value() - 1];
+  const batch_ref lost =
+      leader.engine().signatures().seal({.origin = leader.id(), .sequence = 1, .body = bytes(200'000)});
+  for (bare_member& m : members)
+    if (&m != &leader) m.engine().take(leader.id(), lost);
+  run_for(base_timeout);
+
+  leader.write(bytes(200'001));
+  run_for(20 * base_timeout);
+  CHECK_FALSE(leader.is_waiting());
+  for (const bare_member& m : members) CHECK(m.engine().view() == view);
+}
+
 } // namespace quorumd::hotstuff::model
