@@ -212,6 +212,36 @@ TEST_CASE("a follower on a small volume recovers after any sequence of bursts") 
   CHECK(dropped != 0);
 }
 
+// The follower has applied all entries, so the leader has no reason to send it a snapshot.
+TEST_CASE("a follower whose old snapshot fills its volume recovers after deletes, although no more writes come") {
+  std::uint64_t dropped = 0;
+  for (std::uint64_t seed = 1; seed <= 24; ++seed) {
+    CAPTURE(seed);
+    std::mt19937_64 random(seed);
+    plan p = small_volumes();
+    p.seed = seed;
+    p.snapshot_worker.per_mib = random() % 2 == 0 ? 5ms : 500ms;
+    p.group.raft.inflight_bytes_max = volume_store_bytes;
+    p.group.snapshots.every_bytes = 2 * volume_store_bytes;
+    world w(p);
+    const node_id small = w.follower();
+    for (std::size_t n = 0; files_of(w, small, ".snap").empty(); n += 10) put_ten(w, n, 2 * volume_keys);
+    w.go_on(5s);
+    sim_disk& disk = w.cluster().disk(small);
+    disk.set_capacity(disk.used_bytes());
+    for (std::size_t n = 0; !wal_at(w, small).waits_for_room(); n += 10) put_ten(w, n, 2 * volume_keys);
+    for (std::size_t n = random() % 4; n != 0; --n) put_ten(w, 10 * n);
+    w.add(kv::delete_range{.key = "key1", .range_end = "key7"});
+    w.submit();
+    if (random() % 3 == 0 && w.until([&] { return w.counts()[counter::logs_dropped] != 0; }, 30s))
+      w.cluster().crash_within_write(small, 1 + random() % 8, 100ms);
+    w.go_on(1s);
+    CHECK(w.until([&] { return has_recovered(w, small) && !files_of(w, small, ".snap").empty(); }, 60s));
+    dropped += w.counts()[counter::logs_dropped];
+  }
+  CHECK(dropped != 0);
+}
+
 TEST_CASE("a follower that crashes after it has dropped its log for a snapshot fetches one at its start") {
   world w(long_logs());
   const node_id small = w.follower();
