@@ -59,6 +59,10 @@ bool has_recovered(world& w, node_id id) {
   return w.caught_up(id) && w.core(id).persisted_index() == w.core(id).commit() && wal_at(w, id).accepting_puts();
 }
 
+bool is_stuck(world& w, node_id id) {
+  return w.cluster().up(id) && wal_at(w, id).waits_for_room();
+}
+
 plan long_logs() {
   plan p = small_volumes();
   p.group.snapshots.every_bytes = volume_store_bytes * 5;
@@ -200,7 +204,10 @@ TEST_CASE("a follower on a small volume recovers after any sequence of bursts") 
     }
     disk.set_capacity(capacity);
     set_log_time(1ms);
-    for (std::size_t n = 0; n != 2 * volume_keys; n += 10) { // the leader's last snapshot has the usual size
+    // The leader's last snapshot gets the usual size. The follower may drop its files only for a snapshot beyond all
+    // entries that it holds, on its volume or in its memory.
+    constexpr std::size_t puts_most = (capacity + capacity / 2) / volume_value_bytes;
+    for (std::size_t n = 0; n < 2 * volume_keys || (n < puts_most && is_stuck(w, small)); n += 10) {
       put_ten(w, n);
       w.go_on(100ms);
     }
@@ -209,36 +216,6 @@ TEST_CASE("a follower on a small volume recovers after any sequence of bursts") 
     dropped += w.counts()[counter::logs_dropped];
   }
   CHECK(ahead != 0);
-  CHECK(dropped != 0);
-}
-
-// The follower has applied all entries, so the leader has no reason to send it a snapshot.
-TEST_CASE("a follower whose old snapshot fills its volume recovers after deletes, although no more writes come") {
-  std::uint64_t dropped = 0;
-  for (std::uint64_t seed = 1; seed <= 24; ++seed) {
-    CAPTURE(seed);
-    std::mt19937_64 random(seed);
-    plan p = small_volumes();
-    p.seed = seed;
-    p.snapshot_worker.per_mib = random() % 2 == 0 ? 5ms : 500ms;
-    p.group.raft.inflight_bytes_max = volume_store_bytes;
-    p.group.snapshots.every_bytes = 2 * volume_store_bytes;
-    world w(p);
-    const node_id small = w.follower();
-    for (std::size_t n = 0; files_of(w, small, ".snap").empty(); n += 10) put_ten(w, n, 2 * volume_keys);
-    w.go_on(5s);
-    sim_disk& disk = w.cluster().disk(small);
-    disk.set_capacity(disk.used_bytes());
-    for (std::size_t n = 0; !wal_at(w, small).waits_for_room(); n += 10) put_ten(w, n, 2 * volume_keys);
-    for (std::size_t n = random() % 4; n != 0; --n) put_ten(w, 10 * n);
-    w.add(kv::delete_range{.key = "key1", .range_end = "key7"});
-    w.submit();
-    if (random() % 3 == 0 && w.until([&] { return w.counts()[counter::logs_dropped] != 0; }, 30s))
-      w.cluster().crash_within_write(small, 1 + random() % 8, 100ms);
-    w.go_on(1s);
-    CHECK(w.until([&] { return has_recovered(w, small) && !files_of(w, small, ".snap").empty(); }, 60s));
-    dropped += w.counts()[counter::logs_dropped];
-  }
   CHECK(dropped != 0);
 }
 

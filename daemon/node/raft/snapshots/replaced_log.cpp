@@ -9,31 +9,22 @@ namespace {
 
 /// A sender pauses for up to 10 s after a failure, and another may have to be elected.
 constexpr auto next_transfer_within = std::chrono::seconds(30);
-/// Another program may take the space only for a moment.
-constexpr coro::duration stuck_after = std::chrono::seconds(5);
-constexpr coro::duration ask_pause_most = std::chrono::minutes(1);
 
-struct volume_use {
-  std::uint64_t free_bytes = 0;
-  std::uint64_t snapshot_bytes = 0;
-  log_index snapshot_index;
-};
-
-volume_use use_at(const snapshot_place& place) {
-  const storage::result<std::uint64_t> free = place.files.free_bytes(place.directory);
+std::uint64_t snapshot_bytes_at(const snapshot_place& place) {
   const auto newest = storage::open_newest_snapshot(place.files, place.directory, place.group);
-  return {.free_bytes = free ? *free : 0,
-          .snapshot_bytes = newest ? (*newest)->bytes() : 0,
-          .snapshot_index = newest ? (*newest)->info().mark.index : log_index()};
+  return newest ? (*newest)->bytes() : 0;
 }
 
 } // namespace
 
 /// The other members must be able to do without this one's files. A majority with a witness may have only one copy of
-/// the data. Two members that each lack another group could not start, and would wait for each other.
-bool replaced_log::are_others_enough() const {
-  return context_.group() == wire::first_group && context_.state.members().roster().groups.count <= 1 &&
-         witnesses_.empty();
+/// the data, and a member that this one does not know may be a witness. Two members that each lack another group could
+/// not start, and would wait for each other.
+bool replaced_log::is_redundant(const snapshot_mark& offered) const {
+  const bool is_only_group =
+      context_.group() == wire::first_group && context_.state.members().roster().groups.count <= 1;
+  return offered.index > context_.core.last_index() && is_only_group && witnesses_.empty() &&
+         offered.members == context_.state.members().roster().members;
 }
 
 /// A corrupt or diverged member keeps its files.
@@ -42,42 +33,13 @@ bool replaced_log::may_drop() const {
          !context_.core.has_withdrawn();
 }
 
-/// The log has no space for entries that this member has applied.
-bool replaced_log::is_stuck() const {
-  return context_.outside.wal.waits_for_room() && context_.machine.queues().reached() > context_.core.persisted_index();
-}
-
-/// The leader may have to take a snapshot first. The pauses double, because an offer may not help.
-void replaced_log::ask_for_offer() {
-  const coro::time_point now = context_.loop.now();
-  if (!is_stuck()) calm_at_ = asks_at_ = now;
-  if (now < std::max(calm_at_ + stuck_after, asks_at_) || taker_.is_taking()) return;
-  if (!context_.soft.leader || context_.leads() || !may_drop() || !are_others_enough()) return;
-  asks_at_ = now + std::min(now - calm_at_ - stuck_after / 2, ask_pause_most);
-  context_.outside.transport.send(context_.soft.leader,
-                                  wire::snapshot_credit{.group = context_.group(),
-                                                        .transfer = 0,
-                                                        .offset = context_.core.persisted_index().next().value(),
-                                                        .status = wire::snapshot_status::wanted,
-                                                        .text = {}});
-}
-
 coro::task<void> replaced_log::make_way(snapshot_mark offered, std::uint64_t bytes) {
-  return drop_files(std::move(offered), bytes, false);
-}
-
-coro::task<void> replaced_log::make_way_for_own(snapshot_mark offered) {
-  if (is_stuck()) co_await drop_files(std::move(offered), context_.machine.queues().stored_bytes(), true);
-}
-
-coro::task<void> replaced_log::drop_files(snapshot_mark offered, std::uint64_t bytes, bool for_own) {
-  auto measure = [place = context_.outside.snapshots] { return use_at(place); };
-  const auto [free_bytes, own_bytes, own_index] = co_await context_.on_worker(std::move(measure));
-  const log_index end = for_own ? context_.core.persisted_index() : context_.core.last_index();
-  if (!may_drop() || !are_others_enough() || offered.index <= std::max(end, own_index)) co_return;
-  // A member that this one does not know may be a witness.
-  if (offered.members != context_.state.members().roster().members) co_return;
-  if (for_own && (!is_stuck() || taker_.is_taking())) co_return;
+  auto measure = [place = context_.outside.snapshots] {
+    const storage::result<std::uint64_t> free = place.files.free_bytes(place.directory);
+    return std::pair(free ? *free : 0, snapshot_bytes_at(place));
+  };
+  const auto [free_bytes, own_bytes] = co_await context_.on_worker(std::move(measure));
+  if (!may_drop() || !is_redundant(offered)) co_return;
   // The log frees its old segments by beginning a new one, and keeps up to two.
   const std::uint64_t segment_bytes = context_.outside.wal.budget().segment_bytes;
   const std::uint64_t log_bytes = context_.outside.wal.stats().disk_bytes;
@@ -88,17 +50,12 @@ coro::task<void> replaced_log::drop_files(snapshot_mark offered, std::uint64_t b
   if (!suffices(free_bytes + own_bytes)) co_return;
 
   const log_index reached = context_.machine.queues().reached();
-  taker_.forget(for_own ? droppable() : reached);
-  keeps_room_until_ = context_.loop.now() + (for_own ? coro::duration() : next_transfer_within);
+  taker_.forget(reached);
+  keeps_room_until_ = context_.loop.now() + next_transfer_within;
   if (!std::exchange(lacks_snapshot_, true))
     context_.observer.snapshot_failed("this member drops its log to make room for the snapshot that replaces it");
   drop_log();
   if (!suffices(free_bytes)) co_await remove_snapshots_below(reached.next());
-  if (for_own) taker_.take_now(); // before the log takes the space
-}
-
-log_index replaced_log::droppable() const {
-  return std::min(context_.machine.queues().applied(), context_.core.persisted_index());
 }
 
 coro::task<void> replaced_log::remove_snapshots_below(log_index keep) {
@@ -111,7 +68,7 @@ coro::task<void> replaced_log::remove_snapshots_below(log_index keep) {
 
 void replaced_log::drop_log() {
   raft::core& core = context_.core;
-  const log_index through = droppable();
+  const log_index through = std::min(context_.machine.queues().applied(), core.persisted_index());
   if (through.next() < core.first_index() || !through) return;
   const snapshot_mark mark{.index = through, .term = core.term_at(through), .members = core.members_at(through)};
   context_.outside.wal.truncate_prefix(context_.group(), mark, through.next());
@@ -132,7 +89,6 @@ void replaced_log::free_before(const snapshot_mark& published) {
 }
 
 void replaced_log::maintain(bool is_receiving) {
-  if (!is_receiving) ask_for_offer();
   if (published_) {
     if (context_.outside.wal.budget().is_exhausted || context_.outside.wal.delays_puts()) free_before(*published_);
     return;

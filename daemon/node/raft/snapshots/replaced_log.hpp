@@ -13,13 +13,10 @@ namespace quorumd::node {
 /// Drops a follower's log, and if need be its snapshot, when they take the space of the snapshot that replaces them.
 /// The member would be stuck for ever otherwise.
 ///
-/// Until a snapshot is published, the state is only in this member's memory. That loses no write. A peer has offered a
-/// snapshot beyond this member's files, so a majority without this member has every committed entry of it, and the
-/// cluster's newest snapshot always stays. The log keeps its end, so the member votes as before. A start fetches the
-/// snapshot that it lacks, even without a leader.
-///
-/// A follower applies entries before it has logged them. So the leader may see no reason to offer a snapshot. The
-/// follower then asks for one, and writes its own in the space that it frees. Belongs to the group's loop.
+/// Until a snapshot is published, the state is only in this member's memory. That loses no write: the offered snapshot
+/// is beyond this log, so a majority without this member has every committed entry of it. The log keeps its end, so the
+/// member votes as before. A start fetches the snapshot that it lacks, even without a leader. Belongs to the group's
+/// loop.
 class replaced_log {
  public:
   replaced_log(const raft_context& context, const std::vector<node_id>& witnesses, snapshot_taker& taker)
@@ -29,8 +26,6 @@ class replaced_log {
 
   /// A peer's snapshot of that mark and size has met a full volume.
   [[nodiscard]] coro::task<void> make_way(snapshot_mark offered, std::uint64_t bytes);
-  /// A peer has offered a snapshot of that mark, which this member's state has passed.
-  [[nodiscard]] coro::task<void> make_way_for_own(snapshot_mark offered);
   /// The snapshot is published. The log records it after the entries in its queue, and they may need space too.
   void installing(const snapshot_mark& mark) { published_ = mark; }
   /// It has replaced the state.
@@ -40,11 +35,7 @@ class replaced_log {
 
  private:
   [[nodiscard]] bool may_drop() const;
-  [[nodiscard]] bool are_others_enough() const;
-  [[nodiscard]] bool is_stuck() const;
-  void ask_for_offer();
-  [[nodiscard]] coro::task<void> drop_files(snapshot_mark offered, std::uint64_t bytes, bool for_own);
-  [[nodiscard]] log_index droppable() const;
+  [[nodiscard]] bool is_redundant(const snapshot_mark& offered) const;
   void drop_log();
   void free_before(const snapshot_mark& published);
   [[nodiscard]] coro::task<void> remove_snapshots_below(log_index keep);
@@ -54,8 +45,6 @@ class replaced_log {
   snapshot_taker& taker_;
   bool lacks_snapshot_ = false;
   coro::time_point keeps_room_until_; ///< an own snapshot would take the space that was freed for the transfer
-  coro::time_point calm_at_;          ///< when the member was last not stuck
-  coro::time_point asks_at_;
   std::optional<snapshot_mark> published_;
   bool has_removed_ = false; ///< the snapshots before the published one
 };

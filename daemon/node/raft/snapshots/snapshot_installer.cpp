@@ -91,7 +91,6 @@ coro::task<void> snapshot_installer::receive(arrived a) {
   wire::snapshot_chunk& c = a.chunk;
   if (passed(c.mark)) { // the log has caught up without it
     credit(a.from, c.transfer, c.total_bytes, wire::snapshot_status::done, {});
-    if (c.offset == 0) co_await replaced_.make_way_for_own(c.mark);
     co_return;
   }
   if (!transfer_ || transfer_->from != a.from || transfer_->number != c.transfer || transfer_->file->mark() != c.mark) {

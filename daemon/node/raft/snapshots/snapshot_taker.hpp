@@ -81,7 +81,6 @@ class snapshot_taker final : public snapshot_producer {
   /// The index of the last snapshot taken since the start; 0: none, or one was installed since. On a full volume, the
   /// recovered one counts too.
   [[nodiscard]] log_index newest() const { return newest_.index; }
-  [[nodiscard]] bool is_taking() const { return taking_; }
   /// Why the last try failed; empty if it did not.
   [[nodiscard]] const std::string& last_failure() const { return last_failure_; }
 
