@@ -197,6 +197,8 @@ coro::task<storage::result<void>> peer_fetcher::receive(download wanted, const s
     } else if (now - moved >= timeouts_.nobody) {
       co_return storage::error(storage::error_code::not_found, download_->place.directory,
                                "no member sent a snapshot" + within_seconds(timeouts_.nobody));
+    } else if (transfer_ && now - std::max(asked, moved) >= timeouts_.answer) {
+      transfer_.reset(); // a sender ends without a word if the leader changes. The next transfer resumes the file
     } else if (!transfer_ && now - asked >= ask_every) { // another member may answer by now
       asked = now;
       for (const auto& [id, m] : up_) credit(id, 0, download_->at_least.value(), wire::snapshot_status::wanted);

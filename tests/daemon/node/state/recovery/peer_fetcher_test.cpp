@@ -11,6 +11,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <future>
 #include <string>
@@ -67,7 +68,9 @@ class lender final : public wire::peer_handler {
     loop_.stop();
   }
   [[nodiscard]] std::string address() const { return coro::to_string(transport_.listening()); }
-  int asked = 0; ///< read after it has answered
+  int asked = 0;                         ///< read after it has answered
+  std::atomic<bool> breaks_off = false;  ///< it begins one transfer of a snapshot, and sends no second chunk
+  std::atomic<bool> asked_again = false; ///< for a snapshot, after that chunk had arrived
 
  private:
   void on_peer_up(node_id, const wire::peer_info&) override {}
@@ -79,12 +82,26 @@ class lender final : public wire::peer_handler {
         wire::entry_answer a{.group = q->group, .term = q->term, .index = q->index, .found = {}, .text = "it left"};
         if (has_.term() == q->term) a.found = has_;
         transport_.send(from, std::move(a));
+      } else if (const auto* c = std::get_if<wire::snapshot_credit>(&m)) {
+        take(from, *c);
       }
+  }
+  void take(node_id from, const wire::snapshot_credit& c) {
+    has_credit_ = has_credit_ || c.status == wire::snapshot_status::more;
+    if (c.status != wire::snapshot_status::wanted) return;
+    asked_again = has_credit_;
+    if (!breaks_off.exchange(false)) return;
+    transport_.send(from, wire::snapshot_chunk{.group = c.group,
+                                               .term = term(3),
+                                               .mark = {.index = log_index(c.offset), .term = term(3)},
+                                               .transfer = 1,
+                                               .total_bytes = 100'000});
   }
   void on_peer_writable(node_id, bool) override {}
   std::optional<std::string> check_incarnation(node_id, incarnation, log_index) override { return std::nullopt; }
 
   entry has_;
+  bool has_credit_ = false;
   coro::steady_clock clock_;
   coro::loop loop_{"lender", clock_};
   coro::asio_network network_;
@@ -190,4 +207,16 @@ TEST_CASE("the search for a snapshot ends if no member sends one") {
   REQUIRE(fetched.has_error());
   CHECK(fetched.error().code == storage::error_code::not_found);
   CHECK(fetched.error().message().contains("no member sent a snapshot"));
+}
+
+// A member that sends while none leads stops when the election ends.
+TEST_CASE("a snapshot is asked for again if its sender breaks off without a word") {
+  lender other(entry_of(3, "the original"), 0);
+  other.breaks_off = true;
+  borrower b;
+  REQUIRE(b.files.make_directory("/snapshots").has_value());
+  const wire::transport_options others = options_of(1, 0, other.address());
+  node::peer_fetcher peers(others, b.clock, b.network, b.entropy, b.observer, {.nobody = 5s, .answer = 200ms});
+  CHECK(peers.fetch_snapshot({b.files, "/snapshots", cluster_id(1), in_group}, log_index(5), nullptr).has_error());
+  CHECK(other.asked_again.load());
 }
