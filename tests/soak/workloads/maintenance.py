@@ -113,7 +113,8 @@ def back_up(client: Client) -> None:
         try:
             (attempt_natively if natively else attempt)(at)
         except Refused as refusal:
-            if "the snapshot is not open any more" in str(refusal) and client.situation.volume_was_tight > began:
+            lost_space = re.search("the snapshot is not open any more|no space left", str(refusal))
+            if lost_space and client.situation.volume_was_tight > began:
                 return
             needed = re.search(r"etcd's format needs (\d+) free bytes", str(refusal))
             if not needed or int(needed[1]) <= 3 * stored:
