@@ -42,11 +42,6 @@ bool shared_budget::admits_estimate() const {
          (parent == nullptr || parent->admits_estimate());
 }
 
-bool shared_budget::admits_small_reply() const {
-  const std::size_t limit = reply_bytes.limit();
-  return reply_bytes.used() < limit + limit / 8 && (parent == nullptr || parent->admits_small_reply());
-}
-
 bool shared_budget::is_overdrawn() const {
   constexpr std::size_t excess_min = std::size_t{8} << 20; // a few replies exceed a small pool
   const std::size_t limit = reply_bytes.own_limit();

@@ -6,6 +6,7 @@
 #include "daemon/protocol/keyspaces.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -48,16 +49,14 @@ struct shared_budget {
 
   /// Whether a reply that cannot wait once it has begun may begin.
   [[nodiscard]] bool admits_estimate() const;
-  /// Whether small replies may still be made. They may exceed `reply_bytes` by an eighth.
-  [[nodiscard]] bool admits_small_reply() const;
   /// Whether the replies take far more than they may, because estimates were too low.
   [[nodiscard]] bool is_overdrawn() const;
 
   shared_budget* const parent;
   pool tenant_connections;     ///< the client port counts the connections of `default`
   pool requests;               ///< in flight
-  pool request_bytes;          ///< in flight, or being received
-  pool reply_bytes;            ///< made, and not yet taken by a socket
+  pool request_bytes;          ///< in flight, or being received; renewals of leases may overdraw it
+  pool reply_bytes;            ///< made, and not yet taken by a socket; small replies may overdraw it
   pool reply_estimates;        ///< often far too high, so they hold back only further estimates
   pool join_bytes;             ///< for large watch responses, while they are joined from their parts
   pool watch_bytes;            ///< watches, and other calls that last
@@ -92,18 +91,21 @@ class member_budget : public shared_budget {
   std::map<kv::keyspace_id, std::weak_ptr<shared_budget>> tenants_;
 };
 
-/// The pools of one connection. Other memory of a connection comes straight from `shared`: an incomplete request must
-/// not count in `request_bytes`, because the connection stops taking requests while that pool is full.
+/// The pools of one connection. Its other memory comes straight from `shared`.
 struct connection_budget {
   connection_budget(shared_budget& above, std::size_t requests_max, std::size_t queue_bytes_max)
       : shared(above)
       , requests(requests_max, &above.requests)
       , request_bytes(queue_bytes_max / 2, &above.request_bytes)
+      , buffered_bytes(SIZE_MAX, &above.request_bytes)
       , reply_bytes(queue_bytes_max / 2, &above.reply_bytes) {}
 
   shared_budget& shared;
   pool requests;
   pool request_bytes; ///< also cursors of answers in pages, so that they never hold back their pages
+  /// Requests that are incomplete or not yet taken. They must not count in `request_bytes`, because the connection
+  /// stops taking requests while that pool is full.
+  pool buffered_bytes;
   pool reply_bytes;
   pool long_calls; ///< it has no limit, because their memory in `watch_bytes` bounds them
 };

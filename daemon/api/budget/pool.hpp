@@ -56,6 +56,12 @@ class pool {
     const std::size_t all = limit();
     return used() > all - all / 8 || (parent_ != nullptr && parent_->is_nearly_full());
   }
+  /// Whether the amount fits if this pool and all ancestors may exceed their limits by an eighth.
+  [[nodiscard]] bool fits_overdraft(std::size_t amount) const {
+    const std::size_t all = limit();
+    const std::size_t total = used() + amount;
+    return total - std::min(total, all) <= all / 8 && (parent_ == nullptr || parent_->fits_overdraft(amount));
+  }
 
  private:
   friend class reservation;

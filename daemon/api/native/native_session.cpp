@@ -107,7 +107,7 @@ bool native_session::reserve_large_frame() {
   const std::size_t wanted = reader_.wanted();
   if (wanted <= read_bytes || large_frame_) return true;
   const std::size_t ahead = turn_.bytes_ahead(the_service().shared().request_bytes.available());
-  if (!the_service().admission().may_buffer(ahead + wanted, 0)) return false;
+  if (!the_service().admission().may_buffer(ahead + wanted)) return false;
   large_frame_.resize(wanted);
   turn_.leave();
   return true;

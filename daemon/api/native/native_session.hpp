@@ -78,7 +78,7 @@ class native_session final : public connection, private reply_encoder, private p
   node::credentials_ref by_ = the_service().options().own; ///< the caller
   wire::frame_reader reader_;
   memory_queue::position turn_{the_service().shared().large_requests};
-  reservation large_frame_{the_service().shared().request_bytes}; ///< for the frame that is being read
+  reservation large_frame_{the_service().budget().buffered_bytes}; ///< for the frame that is being read
   coro::time_point listens_since_; ///< since when the session waits for the rest of a large frame
   bool refused_ = false;           ///< the client asked for something that it may not have
   bool more_frames_ = false;       ///< read frames wait for capacity

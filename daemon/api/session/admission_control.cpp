@@ -7,8 +7,12 @@ namespace {
 
 /// Each client may hold so much although others use all memory. It is enough for health and status.
 constexpr std::size_t assured_bytes = 1024;
-/// A guest may send a request of this size although guests use their whole share, so that it can log in.
-constexpr std::size_t assured_guest_request_bytes = 4096;
+/// The same for requests that are being received. It is enough to log in.
+constexpr std::size_t assured_buffered_bytes = 4096;
+/// Further slots for renewals of leases, when other requests are refused.
+constexpr std::size_t renewal_slots = 1024;
+/// Further slots for health and status, which are answered even when renewals are refused.
+constexpr std::size_t urgent_slots = renewal_slots + 64;
 
 } // namespace
 
@@ -20,15 +24,30 @@ void admission_control::ticket::release() {
   session_.connection.capacity_freed();
 }
 
-bool admission_control::has_memory() const {
-  const auto is_within_share = [this](const pool& own, const pool& shared) {
-    const std::size_t used = own.used();
-    return used < assured_bytes || (used < own.own_limit() && used < available_in(shared));
-  };
-  if (!is_within_share(budget_.request_bytes, budget_.shared.request_bytes)) return false;
+bool admission_control::is_within_share(const pool& own, const pool& shared) const {
+  const std::size_t used = own.used();
+  return used < assured_bytes || (used < own.own_limit() && used < available_in(shared));
+}
+
+bool admission_control::has_reply_memory() const {
   if (is_within_share(budget_.reply_bytes, budget_.shared.reply_bytes)) return true;
   return outbox_.backpressure().has_headroom() &&
          (!session_.guest.is_guest() || available_in(budget_.shared.reply_bytes) != 0);
+}
+
+bool admission_control::has_memory() const {
+  return is_within_share(budget_.request_bytes, budget_.shared.request_bytes) && has_reply_memory();
+}
+
+bool admission_control::may_overdraw(std::size_t request_bytes) const {
+  return !session_.guest.is_guest() && budget_.shared.request_bytes.fits_overdraft(request_bytes);
+}
+
+/// Renewals take at most half of the slots that has_slot() leaves.
+bool admission_control::has_room_for_renewal() const {
+  const std::size_t slots = session_.options.inflight_max;
+  return budget_.requests.used() < slots - slots / 16 && may_overdraw(1) && has_reply_memory() &&
+         !awaits_authorization();
 }
 
 bool admission_control::awaits_authorization() const {
@@ -37,10 +56,10 @@ bool admission_control::awaits_authorization() const {
          (available_in(budget_.shared.watch_bytes) < long_call_bytes || budget_.shared.requests.available(2) == 0);
 }
 
-bool admission_control::may_buffer(std::size_t more, std::size_t buffered) {
+bool admission_control::may_buffer(std::size_t more, bool is_renewal) {
+  if (budget_.buffered_bytes.used() + more <= assured_buffered_bytes) return true;
+  if (is_renewal && may_overdraw(more)) return true;
   const pool& shared = budget_.shared.request_bytes;
-  if (more > shared.available()) return false;
-  if (buffered + more <= assured_guest_request_bytes) return true;
   const bool is_examined = session_.guest.is_examined(); // first, because the verdict may come meanwhile
   if (more <= available_in(shared)) return true;
   // A user's first request arrives together with its token. So a client that is being examined must leave only a
@@ -58,22 +77,26 @@ bool admission_control::keyspace_admits(std::uint64_t id, bool for_all) const {
   return no.text == nullptr;
 }
 
-bool admission_control::take_slot(reservation& into, std::uint64_t id, bool urgent, bool for_all) {
+bool admission_control::take_slot(reservation& into, std::uint64_t id, std::size_t extra_slots, bool for_all) {
   ++arrived_;
   if (!keyspace_admits(id, for_all)) return false;
   const bool within_share = !has_requests() || !session_.guest.is_guest() || available_in(budget_.shared.requests) != 0;
-  if (within_share && !budget_.requests.is_full() && into.try_grow(urgent ? urgent_slots : 0)) return true;
+  if (within_share && !budget_.requests.is_full() && into.try_grow(extra_slots)) return true;
   session_.protocol->refuse(id, node::request_errc::overloaded, node::describe(node::request_errc::overloaded));
   return false;
 }
 
 bool admission_control::admit(std::uint64_t id, bool urgent, bool for_all) {
-  return take_slot(slots_, id, urgent, for_all);
+  return take_slot(slots_, id, urgent ? urgent_slots : 0, for_all);
+}
+
+bool admission_control::admit_renewal(std::uint64_t id) {
+  return take_slot(slots_, id, renewal_slots, false);
 }
 
 std::shared_ptr<admission_control::ticket> admission_control::admit_local(std::uint64_t id) {
   reservation slot(budget_.requests);
-  if (!take_slot(slot, id, false, true)) return nullptr;
+  if (!take_slot(slot, id, 0, true)) return nullptr;
   return std::make_shared<ticket>(session_, std::move(slot), reservation());
 }
 

@@ -17,6 +17,8 @@ namespace quorumd::api {
 /// and the client sees no error. If the shared pools have no slot for a request that was taken, it is refused as
 /// overloaded. A function that returns false or nothing has refused the request `id` already.
 ///
+/// Renewals of leases may exceed the shared pools a little, because a lease must not end when other requests fill them.
+///
 /// Guests (see guest_status) get only half of each shared pool, so they cannot keep users out. Belongs to the
 /// connection's loop.
 class admission_control {
@@ -47,9 +49,6 @@ class admission_control {
     reservation memory;
   };
 
-  /// Requests for health and status have so many further slots, so they are answered when all others are refused.
-  static constexpr std::size_t urgent_slots = 64;
-
   admission_control(const session_context& s, reply_outbox& outbox)
       : session_(s)
       , budget_(s.budget)
@@ -62,12 +61,14 @@ class admission_control {
   [[nodiscard]] bool has_slot() const {
     return budget_.requests.used() < session_.options.inflight_max - session_.options.inflight_max / 8;
   }
+  /// Whether a renewal may be taken although has_memory() or has_slot() fails.
+  [[nodiscard]] bool has_room_for_renewal() const;
   /// Whether guests are short of capacity, and the group is about to say whether this client is one.
   [[nodiscard]] bool awaits_authorization() const;
   /// The part of a shared pool that this client may still take.
   [[nodiscard]] std::size_t available_in(const pool& p) const { return p.available(session_.guest.is_guest() ? 2 : 0); }
-  /// Whether so many more bytes may be received for an incomplete request that has `buffered` bytes.
-  [[nodiscard]] bool may_buffer(std::size_t more, std::size_t buffered);
+  /// Whether so many more bytes may be received for an incomplete request.
+  [[nodiscard]] bool may_buffer(std::size_t more, bool is_renewal = false);
   /// Whether the client took more than the guests' share while it was examined, and has turned out to be a guest.
   [[nodiscard]] bool has_overdrawn() const {
     return has_borrowed_ && !session_.guest.is_examined() && session_.guest.is_guest();
@@ -76,6 +77,7 @@ class admission_control {
   // --- requests that the group answers; their reply_batch returns the slots and the bytes ---
   /// A closed `default` serves only requests that are `for_all`.
   [[nodiscard]] bool admit(std::uint64_t id, bool urgent = false, bool for_all = false);
+  [[nodiscard]] bool admit_renewal(std::uint64_t id);
   /// For a request that continues an answer. It may exceed the limits.
   void admit_continuation() { slots_.grow(1); }
   /// Counts the memory of the request that was admitted last.
@@ -97,7 +99,11 @@ class admission_control {
 
  private:
   [[nodiscard]] bool keyspace_admits(std::uint64_t id, bool for_all) const;
-  [[nodiscard]] bool take_slot(reservation& into, std::uint64_t id, bool urgent, bool for_all);
+  [[nodiscard]] bool is_within_share(const pool& own, const pool& shared) const;
+  [[nodiscard]] bool has_reply_memory() const;
+  [[nodiscard]] bool may_overdraw(std::size_t request_bytes) const;
+  /// The shared pools may exceed their limits by `extra_slots`.
+  [[nodiscard]] bool take_slot(reservation& into, std::uint64_t id, std::size_t extra_slots, bool for_all);
   [[nodiscard]] bool long_call_fits(std::uint64_t id, std::size_t bytes) const;
 
   const session_context& session_;

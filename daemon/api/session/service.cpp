@@ -31,6 +31,11 @@ node::request_subject subject_of_read(const client::range_read& r) {
   return {"get", r.request.key, r.request.range_end};
 }
 
+bool is_renewal(const kv::command& c) {
+  const auto* q = std::get_if<kv::lease_question>(&c);
+  return q != nullptr && q->what == kv::lease_question::kind::renew;
+}
+
 std::string_view copy_into(std::byte*& at, std::string_view text) {
   if (!text.empty()) std::memcpy(at, text.data(), text.size());
   const std::string_view copy(reinterpret_cast<const char*>(at), text.size());
@@ -89,7 +94,8 @@ void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, con
     return write(id, slot, until, by, kv::grant_lease{.id = drawn, .ttl_s = g->ttl_s}, call);
   }
   const kv::caller who = rights_.named(by);
-  if (!is_good(id, c, call, who) || !admission_.admit(id)) return;
+  if (!is_good(id, c, call, who)) return;
+  if (is_renewal(c) ? !admission_.admit_renewal(id) : !admission_.admit(id)) return;
   const auto* t = std::get_if<kv::txn>(&c);
   const bool about_auth = std::holds_alternative<kv::auth_question>(c);
   const bool about_standby = std::holds_alternative<kv::standby_question>(c);

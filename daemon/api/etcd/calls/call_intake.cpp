@@ -11,6 +11,10 @@
 namespace quorumd::api::etcd {
 namespace {
 
+bool renews(const call& c) {
+  return c.head.what == method::lease_keep_alive;
+}
+
 grpc_status compressed_message() {
   return {grpc_code::internal, "grpc: compressed flag set with identity or empty encoding"};
 }
@@ -56,12 +60,13 @@ std::vector<std::int32_t> call_intake::late(coro::time_point now, coro::duration
 }
 
 void call_intake::wait(call& c) {
-  if (!std::exchange(c.queued, true)) waiting_.push_back(c.id);
+  if (!std::exchange(c.queued, true)) waiting_.insert(renews(c) ? waiting_.begin() : waiting_.end(), c.id);
 }
 
 void call_intake::take_waiting() {
-  while (has_waiting() && may_take()) {
+  while (has_waiting()) {
     call* const c = calls_.find(waiting_.front());
+    if (c != nullptr && !may_take() && !passes_others(*c)) break;
     waiting_.pop_front();
     if (c == nullptr) continue;
     c->queued = false;
@@ -128,6 +133,10 @@ void call_intake::take_only_message(call& c) {
   dispatch({context_, c, message});
 }
 
+bool call_intake::passes_others(const call& c) const {
+  return renews(c) && service_.admission().has_room_for_renewal();
+}
+
 /// Takes complete messages while the budget allows their requests.
 void call_intake::take_stream(call& c, bool in_turn) {
   if (c.queued) return;
@@ -137,7 +146,7 @@ void call_intake::take_stream(call& c, bool in_turn) {
   }
   std::string_view rest = c.body;
   while (!c.ended() && rest.size() >= prefix_bytes && rest.size() - prefix_bytes >= message_length(rest)) {
-    if (!may_take() || (!in_turn && has_waiting())) {
+    if (!passes_others(c) && (!may_take() || (!in_turn && has_waiting()))) {
       wait(c);
       break;
     }

@@ -18,7 +18,8 @@
 namespace quorumd::api::etcd {
 
 /// Cuts the bytes of calls into messages, and passes each to its service (services.hpp). While the client's budget
-/// allows no more requests, calls wait here in their order. Belongs to the connection's loop.
+/// allows no more requests, calls wait here in their order. Renewals of leases come first. Belongs to the connection's
+/// loop.
 class call_intake {
  public:
   call_intake(service& s, call_table& calls, call_output& output, event_encoder& events)
@@ -51,6 +52,8 @@ class call_intake {
     return service_.admission().has_memory() && service_.admission().has_slot() &&
            !service_.admission().awaits_authorization();
   }
+  /// Whether the stream's next message need not wait for other calls, because it renews a lease.
+  [[nodiscard]] bool passes_others(const call& c) const;
   void wait(call& c);
   /// False: the call was refused.
   [[nodiscard]] bool start(call& c);

@@ -73,9 +73,11 @@ std::optional<grpc_status> call_table::append(call& c, std::span<const std::byte
                                                           std::to_string(received) + " vs. " +
                                                           std::to_string(most - prefix_bytes) + ")"};
   }
-  // Incomplete requests have a limit for each client, and one for all clients.
-  if (bodies_.amount() + bytes.size() > service_.options().queue_bytes_max / 2 + most ||
-      !service_.admission().may_buffer(bytes.size(), bodies_.amount())) {
+  // Incomplete requests have a limit for each client, and one for all clients. Renewals may exceed both by an eighth.
+  const bool is_renewal = c.head.what == method::lease_keep_alive;
+  const std::size_t own_limit = service_.options().queue_bytes_max / 2 + most;
+  if (bodies_.amount() + bytes.size() > own_limit + (is_renewal ? own_limit / 8 : 0) ||
+      !service_.admission().may_buffer(bytes.size(), is_renewal)) {
     drop_body(c);
     return no_memory_for_request();
   }

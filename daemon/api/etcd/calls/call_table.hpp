@@ -52,7 +52,7 @@ class call_table {
   service& service_;
   std::map<std::int32_t, call> calls_;
   spare_list<std::map<std::int32_t, call>::node_type> spare_; ///< nodes of closed calls, to be used again
-  reservation bodies_{service_.shared().request_bytes};
+  reservation bodies_{service_.budget().buffered_bytes};
   std::size_t lasting_ = 0; ///< number of calls that may last
 };
 

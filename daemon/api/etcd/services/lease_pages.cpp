@@ -69,8 +69,7 @@ class lease_pages_call final : public multi_step_call {
       append_lease_items(fields, a);
     }
     service& s = steps().the_service();
-    if (memory_.amount() + fields.size() > s.options().queue_bytes_max ||
-        !s.admission().may_buffer(fields.size(), memory_.amount()))
+    if (memory_.amount() + fields.size() > s.options().queue_bytes_max || !s.admission().may_buffer(fields.size()))
       return false;
     memory_.grow(fields.size());
     message_.append(fields.bytes());

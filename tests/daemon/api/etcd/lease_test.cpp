@@ -2,6 +2,7 @@
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"
 
+#include "health.pb.h"
 #include "rpc.pb.h"
 
 #include <doctest/doctest.h>
@@ -57,6 +58,29 @@ struct lease_rig {
     r.set_id(id);
     client.say(stream, r);
     return client.next<pb::LeaseKeepAliveResponse>(stream);
+  }
+
+  /// Sends so many renewals at once. Returns the number of those that succeed.
+  int renew_often(std::int64_t id, int times) {
+    pb::LeaseKeepAliveRequest r;
+    r.set_id(id);
+    const auto stream = keep_alive();
+    for (int i = 0; i < times; ++i) client.say(stream, r);
+    int renewed = 0;
+    while (renewed < times && client.next<pb::LeaseKeepAliveResponse>(stream).ttl() > 0) ++renewed;
+    return renewed;
+  }
+  /// Sends puts that wait for the disk. They become smaller, so at last the member refuses even the smallest.
+  void overload(grpc_client& by) {
+    rig.hold_disk();
+    for (const std::size_t bytes : {100'000U, 3000U, 100U, 0U}) {
+      pb::PutRequest r;
+      r.set_key("k");
+      r.set_value(std::string(bytes, 'v'));
+      std::int32_t last = 0;
+      for (int i = 0; i < 60; ++i) last = by.begin("/etcdserverpb.KV/Put", grpc_client::framed(r));
+      REQUIRE(by.wait(last).text.contains("too many requests"));
+    }
   }
 
   node_rig rig;
@@ -154,6 +178,31 @@ TEST_CASE("lease: many renewals, and bad ones") {
   l.client.say(given_up, r);
   l.client.reset(given_up);
   CHECK(l.grant(2, 10).ok());
+}
+
+TEST_CASE("lease: it is renewed while waiting puts take all memory") {
+  for (const bool are_own : {false, true}) {
+    CAPTURE(are_own);
+    lease_rig l({.loops = 2, .clients = {.queues_bytes_max = std::size_t{4} << 20}});
+    REQUIRE(l.grant(1, 1000).ok());
+    grpc_client other(at(l.rig));
+    l.overload(are_own ? l.client : other);
+    CHECK(l.renew_often(1, 5000) == 5000); // more than may be in flight at once
+    grpc_client probe(at(l.rig));
+    CHECK(probe.call("/grpc.health.v1.Health/Check", grpc::health::v1::HealthCheckRequest()).ok());
+    l.rig.release_disk();
+  }
+}
+
+TEST_CASE("lease: it is renewed while waiting puts take all slots") {
+  lease_rig l({.loops = 2, .clients = {.inflight_max = 20}});
+  REQUIRE(l.grant(1, 1000).ok());
+  grpc_client other(at(l.rig));
+  l.overload(other);
+  CHECK(l.renew_often(1, 1000) == 1000);
+  CHECK(
+      served(l.rig.call(kv::command(kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(1)}))));
+  l.rig.release_disk();
 }
 
 TEST_CASE("lease: more leases than one reply of the leader has are all listed") {
