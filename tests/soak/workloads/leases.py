@@ -6,6 +6,7 @@ import time
 
 import limits
 from client import Client, EpisodeOver
+from etcd_api import Message, Stream
 from judges import Renewals
 from refusals import Kind, Refused
 
@@ -67,8 +68,17 @@ class Holder:
                         stream.send(ID=lease)
                         renewals.sent.append(now)
                         unanswered[lease].append(now)
-                while answer := stream.receive(0.03):
+                while answer := self._receive(stream):
                     self._take(answer.ID, answer.TTL > 0, unanswered[answer.ID].popleft(), until)
+
+    def _receive(self, stream: Stream) -> Message | None:
+        """A lease ends only after several refusals in a row, which is rare. So the first one is a finding."""
+        try:
+            return stream.receive(0.03)
+        except Refused as refusal:
+            if refusal.kind is Kind.OVERLOADED:
+                self._situation.report("a renewal is refused because of other load", str(refusal))
+            raise
 
     def _take(self, lease: int, is_alive: bool, sent_at: float, until: float) -> None:
         if (renewals := self._held.get(lease)) is None:
