@@ -43,10 +43,12 @@ bool admission_control::may_overdraw(std::size_t request_bytes) const {
   return !session_.guest.is_guest() && budget_.shared.request_bytes.fits_overdraft(request_bytes);
 }
 
-/// Renewals take at most half of the slots that has_slot() leaves.
+/// Renewals in flight take at most half of the slots that has_slot() leaves, and half of the overdraft. Its other half
+/// is for those that arrive meanwhile, which would otherwise be refused.
 bool admission_control::has_room_for_renewal() const {
   const std::size_t slots = session_.options.inflight_max;
-  return budget_.requests.used() < slots - slots / 16 && may_overdraw(1) && has_reply_memory() &&
+  const std::size_t half_overdraft = budget_.shared.request_bytes.limit() / 16;
+  return budget_.requests.used() < slots - slots / 16 && may_overdraw(half_overdraft) && has_reply_memory() &&
          !awaits_authorization();
 }
 
