@@ -93,7 +93,9 @@ class client_port {
     return connections_.used() + health_connections_.used() + metrics_connections_.used();
   }
   /// Bytes that requests and replies of all clients take.
-  [[nodiscard]] std::size_t held_bytes() const { return budget_.request_bytes.used() + budget_.reply_bytes.used(); }
+  [[nodiscard]] std::size_t held_bytes() const {
+    return budget_.request_bytes.used() + budget_.renewal_bytes.used() + budget_.reply_bytes.used();
+  }
   /// Bytes that watches and waiting calls of all clients take.
   [[nodiscard]] std::size_t watched_bytes() const { return budget_.watch_bytes.used(); }
   /// Sets the source of metrics. Call it before serve().

@@ -5,12 +5,15 @@ import contextlib
 import http.client
 import json
 import pathlib
+import queue
 import re
 import resource
 import unittest
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+
+import grpc
 
 from cluster import QUORUMD, STEADY, Cluster, eventually, is_sanitized, noise, only_if, run
 
@@ -38,11 +41,11 @@ class Limited(Cluster):
         status = pathlib.Path(f"/proc/{self.processes[-1].pid}/status").read_text("utf-8")
         return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) >> 10
 
-    def gather(self, crowd, at=0, most=2000):
+    def gather(self, crowd, at=0, most=2000, padding=""):
         """Opens watches on as many connections as the member admits, but stays below limits.clients_max."""
         for _ in range(most):
             watcher = crowd.enter_context(contextlib.closing(http.client.HTTPConnection(self.client(at), timeout=60)))
-            watcher.request("POST", "/v3/watch", json.dumps({"create_request": {"key": b64("w")}}))
+            watcher.request("POST", "/v3/watch", json.dumps({"create_request": {"key": b64("w")}, "padding": padding}))
             answer = crowd.enter_context(watcher.getresponse())
             if answer.status != 200 or b"created" not in answer.readline():
                 return
@@ -128,6 +131,21 @@ class MemoryLimit(unittest.TestCase):
             idle = self.enterContext(contextlib.closing(http.client.HTTPConnection(c.client(0), timeout=60)))
             idle.request("POST", "/v3/kv/range", json.dumps({"key": b64("k")}))
             self.assertIn(b"header", idle.getresponse().read())
+        self.assertLess(c.peak_mib(), before + 32)
+
+    def test_open_streams_keep_no_memory_of_their_requests(self):
+        c = self.cluster(1)
+        before, streams = c.peak_mib(), 100
+        c.gather(self.enterContext(contextlib.ExitStack()), most=streams, padding="x" * (1 << 20))
+        channel = self.enterContext(grpc.insecure_channel(c.client(0), [("grpc.enable_http_proxy", 0)]))
+        for path, request in (("Lease/LeaseKeepAlive", b"\x08\x01"), ("Watch/Watch", b"\x0a\x03\x0a\x01w")):
+            for _ in range(streams):
+                requests = queue.SimpleQueue()
+                self.addCleanup(requests.put, None)
+                requests.put(request + b"\x7a\x80\x80\x20" + bytes(1 << 19))  # an unknown field of 512 KiB
+                answers = channel.stream_stream(f"/etcdserverpb.{path}")(iter(requests.get, None))
+                self.addCleanup(answers.cancel)
+                self.assertTrue(next(answers))
         self.assertLess(c.peak_mib(), before + 32)
 
     def test_a_crowd_stops_no_put_whether_it_comes_before_the_keys_or_after(self):

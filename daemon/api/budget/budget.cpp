@@ -21,6 +21,7 @@ shared_budget::shared_budget(const budget_limits& limits, shared_budget* of_memb
     , tenant_connections(child_of(parent, &shared_budget::tenant_connections))
     , requests(child_of(parent, &shared_budget::requests))
     , request_bytes(child_of(parent, &shared_budget::request_bytes))
+    , renewal_bytes(child_of(parent, &shared_budget::renewal_bytes))
     , reply_bytes(child_of(parent, &shared_budget::reply_bytes))
     , reply_estimates(child_of(parent, &shared_budget::reply_estimates))
     , join_bytes(child_of(parent, &shared_budget::join_bytes))
@@ -32,6 +33,7 @@ void shared_budget::set_limits(const budget_limits& limits) {
   tenant_connections.set_limit(limits.connections);
   requests.set_limit(limits.requests);
   request_bytes.set_limit(limits.queue_bytes / 2);
+  renewal_bytes.set_limit(limits.queue_bytes / 8);
   reply_bytes.set_limit(limits.queue_bytes - limits.queue_bytes / 2);
   join_bytes.set_limit(reply_bytes.own_limit());
   watch_bytes.set_limit(limits.watch_bytes);
@@ -40,6 +42,11 @@ void shared_budget::set_limits(const budget_limits& limits) {
 bool shared_budget::admits_estimate() const {
   return reply_bytes.used() + reply_estimates.used() < reply_bytes.limit() &&
          (parent == nullptr || parent->admits_estimate());
+}
+
+bool shared_budget::admits_small_reply() const {
+  const std::size_t limit = reply_bytes.limit();
+  return reply_bytes.used() < limit + limit / 8 && (parent == nullptr || parent->admits_small_reply());
 }
 
 bool shared_budget::is_overdrawn() const {

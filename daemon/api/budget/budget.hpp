@@ -29,7 +29,7 @@ namespace quorumd::api {
 /// as its shared pool has left, up to its own limit. So a few clients may hold much, and many leave some for the next.
 ///
 /// Requests and replies have separate pools, because waiting requests must not prevent the replies that would end
-/// them. Watches have a third, because they stay.
+/// them. Watches have a third, because they stay. Renewals have a fourth, because no load may end a lease.
 
 /// No pool counts an empty buffer of a connection, so it keeps only this much memory.
 inline constexpr std::size_t idle_buffer_bytes = std::size_t{16} * 1024;
@@ -37,7 +37,7 @@ inline constexpr std::size_t idle_buffer_bytes = std::size_t{16} * 1024;
 struct budget_limits {
   std::size_t connections = 0;
   std::size_t requests = 0;
-  std::size_t queue_bytes = 0; ///< half for requests, half for replies
+  std::size_t queue_bytes = 0; ///< half for requests, half for replies, and a further eighth for renewals
   std::size_t watch_bytes = 0;
 };
 
@@ -49,14 +49,17 @@ struct shared_budget {
 
   /// Whether a reply that cannot wait once it has begun may begin.
   [[nodiscard]] bool admits_estimate() const;
+  /// Whether small replies may still be made. They may exceed `reply_bytes` by an eighth.
+  [[nodiscard]] bool admits_small_reply() const;
   /// Whether the replies take far more than they may, because estimates were too low.
   [[nodiscard]] bool is_overdrawn() const;
 
   shared_budget* const parent;
   pool tenant_connections;     ///< the client port counts the connections of `default`
   pool requests;               ///< in flight
-  pool request_bytes;          ///< in flight, or being received; renewals of leases may overdraw it
-  pool reply_bytes;            ///< made, and not yet taken by a socket; small replies may overdraw it
+  pool request_bytes;          ///< in flight, or being received
+  pool renewal_bytes;          ///< renewals of leases that are not yet taken
+  pool reply_bytes;            ///< made, and not yet taken by a socket
   pool reply_estimates;        ///< often far too high, so they hold back only further estimates
   pool join_bytes;             ///< for large watch responses, while they are joined from their parts
   pool watch_bytes;            ///< watches, and other calls that last
@@ -98,6 +101,7 @@ struct connection_budget {
       , requests(requests_max, &above.requests)
       , request_bytes(queue_bytes_max / 2, &above.request_bytes)
       , buffered_bytes(SIZE_MAX, &above.request_bytes)
+      , renewal_bytes(SIZE_MAX, &above.renewal_bytes)
       , reply_bytes(queue_bytes_max / 2, &above.reply_bytes) {}
 
   shared_budget& shared;
@@ -106,6 +110,7 @@ struct connection_budget {
   /// Requests that are incomplete or not yet taken. They must not count in `request_bytes`, because the connection
   /// stops taking requests while that pool is full.
   pool buffered_bytes;
+  pool renewal_bytes;
   pool reply_bytes;
   pool long_calls; ///< it has no limit, because their memory in `watch_bytes` bounds them
 };

@@ -56,11 +56,9 @@ class pool {
     const std::size_t all = limit();
     return used() > all - all / 8 || (parent_ != nullptr && parent_->is_nearly_full());
   }
-  /// Whether the amount fits if this pool and all ancestors may exceed their limits by an eighth.
-  [[nodiscard]] bool fits_overdraft(std::size_t amount) const {
-    const std::size_t all = limit();
-    const std::size_t total = used() + amount;
-    return total - std::min(total, all) <= all / 8 && (parent_ == nullptr || parent_->fits_overdraft(amount));
+  /// Whether reservation::try_grow(extra) would succeed now.
+  [[nodiscard]] bool has_unit(std::size_t extra) const {
+    return used() < limit() + extra && (parent_ == nullptr || parent_->has_unit(extra));
   }
 
  private:

@@ -39,17 +39,13 @@ bool admission_control::has_memory() const {
   return is_within_share(budget_.request_bytes, budget_.shared.request_bytes) && has_reply_memory();
 }
 
-bool admission_control::may_overdraw(std::size_t request_bytes) const {
-  return !session_.guest.is_guest() && budget_.shared.request_bytes.fits_overdraft(request_bytes);
-}
-
-/// Renewals in flight take at most half of the slots that has_slot() leaves, and half of the overdraft. Its other half
-/// is for those that arrive meanwhile, which would otherwise be refused.
-bool admission_control::has_room_for_renewal() const {
-  const std::size_t slots = session_.options.inflight_max;
-  const std::size_t half_overdraft = budget_.shared.request_bytes.limit() / 16;
-  return budget_.requests.used() < slots - slots / 16 && may_overdraw(half_overdraft) && has_reply_memory() &&
-         !awaits_authorization();
+/// A stream with many renewals leaves slots to other streams. All leave some to native clients, which cannot wait, and
+/// to further steps of the connection's calls.
+bool admission_control::may_renew(bool is_first) const {
+  if (session_.guest.is_guest()) return has_memory() && has_slot();
+  const std::size_t own_slots = session_.options.inflight_max;
+  return budget_.requests.used() < own_slots - own_slots / 16 && has_reply_memory() &&
+         budget_.shared.requests.has_unit(is_first ? renewal_slots / 4 * 3 : renewal_slots / 2);
 }
 
 bool admission_control::awaits_authorization() const {
@@ -59,8 +55,9 @@ bool admission_control::awaits_authorization() const {
 }
 
 bool admission_control::may_buffer(std::size_t more, bool is_renewal) {
-  if (budget_.buffered_bytes.used() + more <= assured_buffered_bytes) return true;
-  if (is_renewal && may_overdraw(more)) return true;
+  const std::size_t own = buffers(is_renewal).used() + more;
+  if (own <= assured_buffered_bytes) return true;
+  if (is_renewal) return own <= available_in(budget_.shared.renewal_bytes);
   const pool& shared = budget_.shared.request_bytes;
   const bool is_examined = session_.guest.is_examined(); // first, because the verdict may come meanwhile
   if (more <= available_in(shared)) return true;

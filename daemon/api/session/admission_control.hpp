@@ -17,7 +17,8 @@ namespace quorumd::api {
 /// and the client sees no error. If the shared pools have no slot for a request that was taken, it is refused as
 /// overloaded. A function that returns false or nothing has refused the request `id` already.
 ///
-/// Renewals of leases may exceed the shared pools a little, because a lease must not end when other requests fill them.
+/// A lease must not end because other requests fill the pools. So renewals have their own memory until they are taken,
+/// and further slots afterwards. Those slots bound their memory in flight.
 ///
 /// Guests (see guest_status) get only half of each shared pool, so they cannot keep users out. Belongs to the
 /// connection's loop.
@@ -61,14 +62,18 @@ class admission_control {
   [[nodiscard]] bool has_slot() const {
     return budget_.requests.used() < session_.options.inflight_max - session_.options.inflight_max / 8;
   }
-  /// Whether a renewal may be taken although has_memory() or has_slot() fails.
-  [[nodiscard]] bool has_room_for_renewal() const;
+  /// Replaces has_memory() and has_slot() for a renewal. `is_first`: its stream has no other in flight.
+  [[nodiscard]] bool may_renew(bool is_first) const;
   /// Whether guests are short of capacity, and the group is about to say whether this client is one.
   [[nodiscard]] bool awaits_authorization() const;
   /// The part of a shared pool that this client may still take.
   [[nodiscard]] std::size_t available_in(const pool& p) const { return p.available(session_.guest.is_guest() ? 2 : 0); }
   /// Whether so many more bytes may be received for an incomplete request.
   [[nodiscard]] bool may_buffer(std::size_t more, bool is_renewal = false);
+  /// The pool in which those bytes must count.
+  [[nodiscard]] pool& buffers(bool is_renewal) const {
+    return is_renewal ? budget_.renewal_bytes : budget_.buffered_bytes;
+  }
   /// Whether the client took more than the guests' share while it was examined, and has turned out to be a guest.
   [[nodiscard]] bool has_overdrawn() const {
     return has_borrowed_ && !session_.guest.is_examined() && session_.guest.is_guest();
@@ -101,7 +106,6 @@ class admission_control {
   [[nodiscard]] bool keyspace_admits(std::uint64_t id, bool for_all) const;
   [[nodiscard]] bool is_within_share(const pool& own, const pool& shared) const;
   [[nodiscard]] bool has_reply_memory() const;
-  [[nodiscard]] bool may_overdraw(std::size_t request_bytes) const;
   /// The shared pools may exceed their limits by `extra_slots`.
   [[nodiscard]] bool take_slot(reservation& into, std::uint64_t id, std::size_t extra_slots, bool for_all);
   [[nodiscard]] bool long_call_fits(std::uint64_t id, std::size_t bytes) const;

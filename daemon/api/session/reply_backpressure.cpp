@@ -15,7 +15,7 @@ bool reply_backpressure::try_unblock() {
 
 /// A client that holds next to nothing gets a small reply whatever the others hold.
 bool reply_backpressure::fits_headroom(std::size_t total) const {
-  return total < own_.own_limit() + headroom_ && (total <= 2 * small_bytes || shared_.reply_bytes.fits_overdraft(1));
+  return total < own_.own_limit() + headroom_ && (total <= 2 * small_bytes || shared_.admits_small_reply());
 }
 
 bool reply_backpressure::admits_small(std::size_t staged, std::size_t bytes) const {

@@ -39,16 +39,10 @@ TEST_CASE("a refused unit stays in no pool") {
   CHECK_FALSE(r.try_grow());
   CHECK(connection.used() == 0);
   CHECK(member.used() == 2);
+  CHECK(connection.has_unit(1));
   CHECK(r.try_grow(1)); // an urgent request
+  CHECK_FALSE(connection.has_unit(1));
   CHECK_FALSE(r.try_grow(1));
-}
-
-TEST_CASE("an overdraft is an eighth of each pool") {
-  pool member(800);
-  pool connection(SIZE_MAX, &member);
-  const reservation r = connection.reserve(850);
-  CHECK(connection.fits_overdraft(50));
-  CHECK_FALSE(connection.fits_overdraft(51));
 }
 
 TEST_CASE("guests leave half of a pool, and made-up tokens a quarter") {

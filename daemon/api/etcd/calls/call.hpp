@@ -57,7 +57,8 @@ struct call {
   // call_table
   std::int32_t id = 0;
   coro::time_point began;
-  std::string body;   ///< messages that were not taken yet
+  std::string body; ///< messages that were not taken yet
+  reservation body_memory;
   reservation memory; ///< for the call itself, if it may last or its connection has very many
   bool may_last = false;
 

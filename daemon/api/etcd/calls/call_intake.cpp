@@ -11,10 +11,6 @@
 namespace quorumd::api::etcd {
 namespace {
 
-bool renews(const call& c) {
-  return c.head.what == method::lease_keep_alive;
-}
-
 grpc_status compressed_message() {
   return {grpc_code::internal, "grpc: compressed flag set with identity or empty encoding"};
 }
@@ -37,7 +33,7 @@ void call_intake::whole(call& c) {
   c.whole = true;
   if (is_client_streaming(c.head.what)) return take_stream(c);
   if (c.stage != call_stage::opened) return;
-  if (has_waiting() || !may_take()) return wait(c);
+  if (has_waiting() || !may_take(c)) return wait(c);
   take_unary(c);
 }
 
@@ -46,7 +42,7 @@ void call_intake::end_trial(call& c, bool is_too_large) {
   const bool writes = c.head.what == method::txn || c.head.what == method::delete_range;
   const call_request r(context_, c, std::string_view(c.body).substr(prefix_bytes));
   if (is_too_large) (writes ? serve_large_write : serve_lease_pages)(r);
-  calls_.drop_body(c);
+  call_table::drop_body(c);
 }
 
 std::vector<std::int32_t> call_intake::late(coro::time_point now, coro::duration timeout) const {
@@ -59,14 +55,21 @@ std::vector<std::int32_t> call_intake::late(coro::time_point now, coro::duration
   return all;
 }
 
+bool call_intake::may_take(const call& c) const {
+  const admission_control& admission = service_.admission();
+  if (admission.awaits_authorization()) return false;
+  if (renews(c.head.what)) return admission.may_renew(!c.handler || c.handler->has_answered_all());
+  return admission.has_memory() && admission.has_slot();
+}
+
 void call_intake::wait(call& c) {
-  if (!std::exchange(c.queued, true)) waiting_.insert(renews(c) ? waiting_.begin() : waiting_.end(), c.id);
+  if (!std::exchange(c.queued, true)) waiting_.insert(renews(c.head.what) ? waiting_.begin() : waiting_.end(), c.id);
 }
 
 void call_intake::take_waiting() {
   while (has_waiting()) {
     call* const c = calls_.find(waiting_.front());
-    if (c != nullptr && !may_take() && !passes_others(*c)) break;
+    if (c != nullptr && !may_take(*c)) break;
     waiting_.pop_front();
     if (c == nullptr) continue;
     c->queued = false;
@@ -119,7 +122,7 @@ std::optional<grpc_status> call_intake::admit(call& c) {
 /// Nothing closes the call before this function returns.
 void call_intake::take_unary(call& c) {
   if (start(c)) take_only_message(c);
-  if (c.stage != call_stage::trial) calls_.drop_body(c);
+  if (c.stage != call_stage::trial) call_table::drop_body(c);
 }
 
 void call_intake::take_only_message(call& c) {
@@ -133,10 +136,6 @@ void call_intake::take_only_message(call& c) {
   dispatch({context_, c, message});
 }
 
-bool call_intake::passes_others(const call& c) const {
-  return renews(c) && service_.admission().has_room_for_renewal();
-}
-
 /// Takes complete messages while the budget allows their requests.
 void call_intake::take_stream(call& c, bool in_turn) {
   if (c.queued) return;
@@ -146,7 +145,7 @@ void call_intake::take_stream(call& c, bool in_turn) {
   }
   std::string_view rest = c.body;
   while (!c.ended() && rest.size() >= prefix_bytes && rest.size() - prefix_bytes >= message_length(rest)) {
-    if (!passes_others(c) && (!may_take() || (!in_turn && has_waiting()))) {
+    if (!may_take(c) || (has_waiting() && !in_turn && !renews(c.head.what))) {
       wait(c);
       break;
     }
@@ -159,8 +158,8 @@ void call_intake::take_stream(call& c, bool in_turn) {
     c.handler->take_message(message);
     rest.remove_prefix(prefix_bytes + message.size());
   }
-  if (c.ended()) return calls_.drop_body(c);
-  calls_.consume(c, c.body.size() - rest.size());
+  if (c.ended()) return call_table::drop_body(c);
+  call_table::consume(c, c.body.size() - rest.size());
   if (c.is_drained()) output_.finish(c.id, {});
 }
 

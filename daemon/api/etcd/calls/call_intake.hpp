@@ -47,13 +47,8 @@ class call_intake {
   void forget_waiting() { waiting_.clear(); }
 
  private:
-  /// Whether there is memory and a slot for one more request.
-  [[nodiscard]] bool may_take() const {
-    return service_.admission().has_memory() && service_.admission().has_slot() &&
-           !service_.admission().awaits_authorization();
-  }
-  /// Whether the stream's next message need not wait for other calls, because it renews a lease.
-  [[nodiscard]] bool passes_others(const call& c) const;
+  /// Whether there is memory and a slot for the call's next request.
+  [[nodiscard]] bool may_take(const call& c) const;
   void wait(call& c);
   /// False: the call was refused.
   [[nodiscard]] bool start(call& c);

@@ -9,8 +9,6 @@
 namespace quorumd::api::etcd {
 namespace {
 
-/// The buffer of a closed call is kept if it is not larger.
-constexpr std::size_t spare_body_max = 1024;
 /// The memory of a call with its HTTP/2 stream. It counts for calls that last, and for others if a connection has more
 /// than calls_uncharged.
 constexpr std::size_t call_bytes = 1024;
@@ -61,7 +59,7 @@ void call_table::close(call& c) {
   auto node = calls_.extract(c.id);
   std::string body = std::move(node.mapped().body);
   node.mapped() = {};
-  if (body.capacity() <= spare_body_max) node.mapped().body = std::move(body);
+  node.mapped().body = std::move(body); // drop_body() has left at most a small buffer
   spare_.give(std::move(node));
 }
 
@@ -73,23 +71,23 @@ std::optional<grpc_status> call_table::append(call& c, std::span<const std::byte
                                                           std::to_string(received) + " vs. " +
                                                           std::to_string(most - prefix_bytes) + ")"};
   }
-  // Incomplete requests have a limit for each client, and one for all clients. Renewals may exceed both by an eighth.
-  const bool is_renewal = c.head.what == method::lease_keep_alive;
-  const std::size_t own_limit = service_.options().queue_bytes_max / 2 + most;
-  if (bodies_.amount() + bytes.size() > own_limit + (is_renewal ? own_limit / 8 : 0) ||
-      !service_.admission().may_buffer(bytes.size(), is_renewal)) {
+  // Incomplete requests have a limit for each client, and one for all clients.
+  pool& buffers = service_.admission().buffers(renews(c.head.what));
+  if (buffers.used() + bytes.size() > service_.options().queue_bytes_max / 2 + most ||
+      !service_.admission().may_buffer(bytes.size(), renews(c.head.what))) {
     drop_body(c);
     return no_memory_for_request();
   }
+  if (c.body.empty()) c.body_memory = reservation(buffers);
   c.body.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-  bodies_.grow(bytes.size());
+  c.body_memory.grow(bytes.size());
   return std::nullopt;
 }
 
 void call_table::consume(call& c, std::size_t bytes) {
   if (bytes == 0) return;
-  c.body.erase(0, bytes);
-  bodies_.shrink(bytes);
+  drop_front(c.body, bytes);
+  c.body_memory.shrink(bytes);
 }
 
 } // namespace quorumd::api::etcd

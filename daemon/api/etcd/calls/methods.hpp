@@ -89,6 +89,10 @@ inline constexpr std::size_t methods_known = static_cast<std::size_t>(method::sn
   return after_3_4 && as.before_3_5() ? method::none : m;
 }
 
+[[nodiscard]] constexpr bool renews(method m) {
+  return m == method::lease_keep_alive;
+}
+
 /// Whether the request has many messages.
 [[nodiscard]] constexpr bool is_client_streaming(method m) {
   return m == method::watch || m == method::lease_keep_alive;

@@ -2,6 +2,7 @@
 
 #include "daemon/api/etcd/calls/methods.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 namespace quorumd::api::etcd {
@@ -44,6 +45,12 @@ void write_prefix(std::byte* at, std::size_t message_bytes) {
     at[i] = static_cast<std::byte>(message_bytes);
     message_bytes >>= 8;
   }
+}
+
+void drop_front(std::string& received, std::size_t bytes) {
+  constexpr std::size_t kept_capacity = 1024;
+  received.erase(0, bytes);
+  if (received.capacity() > std::max(kept_capacity, 2 * received.size())) received.shrink_to_fit();
 }
 
 std::string unknown_call(std::string_view path) {

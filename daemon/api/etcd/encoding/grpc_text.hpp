@@ -22,6 +22,8 @@ inline constexpr std::size_t prefix_bytes = 5;
 [[nodiscard]] std::size_t message_length(std::string_view prefixed);
 /// Writes the prefix of an uncompressed message.
 void write_prefix(std::byte* at, std::size_t message_bytes);
+/// Erases bytes of a request that were taken. It also frees their memory, because no budget counts unused capacity.
+void drop_front(std::string& received, std::size_t bytes);
 /// The error text for a path that names no call.
 [[nodiscard]] std::string unknown_call(std::string_view path);
 /// Appends a grpc.health.v1.HealthCheckResponse and returns its length.

@@ -112,7 +112,7 @@ bool json_codec::take_objects(std::string& messages) {
     if (!take_object(object, messages)) return false;
     if (!is_client_streaming(what_)) break;
   }
-  text_.erase(0, taken_ && !is_client_streaming(what_) ? text_.size() : begin);
+  drop_front(text_, taken_ && !is_client_streaming(what_) ? text_.size() : begin);
   scanned_ = text_.size();
   return true;
 }

@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include <cstdint>
+#include <deque>
 #include <string>
 
 using namespace quorumd;
@@ -187,11 +188,25 @@ TEST_CASE("lease: it is renewed while waiting puts take all memory") {
     REQUIRE(l.grant(1, 1000).ok());
     grpc_client other(at(l.rig));
     l.overload(are_own ? l.client : other);
-    CHECK(l.renew_often(1, 5000) == 5000); // more than may be in flight at once
+    CHECK(l.renew_often(1, 5000) == 5000);
     grpc_client probe(at(l.rig));
     CHECK(probe.call("/grpc.health.v1.Health/Check", grpc::health::v1::HealthCheckRequest()).ok());
     l.rig.release_disk();
   }
+}
+
+// Each native connection may have one request in flight, even beyond the memory of all clients.
+TEST_CASE("lease: it is renewed while native puts exceed the memory for requests") {
+  lease_rig l({.loops = 2, .clients = {.queues_bytes_max = std::size_t{4} << 20}});
+  REQUIRE(l.grant(1, 1000).ok());
+  l.rig.hold_disk();
+  wire::byte_buffer out;
+  put(out, 1, "k", std::string(60'000, 'v'));
+  std::deque<raw_connection> others;
+  for (int i = 0; i < 70; ++i) REQUIRE(others.emplace_back(at(l.rig)).send(out));
+  REQUIRE(comes_true([&] { return l.rig.held_bytes() >= 4'000'000; }));
+  CHECK(l.renew_often(1, 5000) == 5000);
+  l.rig.release_disk();
 }
 
 TEST_CASE("lease: it is renewed while waiting puts take all slots") {
@@ -199,7 +214,7 @@ TEST_CASE("lease: it is renewed while waiting puts take all slots") {
   REQUIRE(l.grant(1, 1000).ok());
   grpc_client other(at(l.rig));
   l.overload(other);
-  CHECK(l.renew_often(1, 1000) == 1000);
+  CHECK(l.renew_often(1, 5000) == 5000);
   CHECK(
       served(l.rig.call(kv::command(kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(1)}))));
   l.rig.release_disk();
