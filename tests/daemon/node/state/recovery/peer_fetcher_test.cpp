@@ -11,7 +11,6 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <future>
 #include <string>
@@ -26,6 +25,7 @@ const group_id in_group(1);
 constexpr const char* segment = "/wal/1.log";
 constexpr auto nobody = 1s;
 constexpr node::fetch_timeouts brief{.nobody = nobody, .connect = 100ms, .answer = 1s};
+const snapshot_mark snapshot_at{.index = log_index(5), .term = term(3), .members = {.voters = {node_id(1)}}};
 
 entry entry_of(std::uint64_t in_term, const std::string& payload) {
   return entry::make(in_group, term(in_term), log_index(5), entry_kind::command, std::as_bytes(std::span(payload)));
@@ -52,8 +52,10 @@ wire::transport_options options_of(std::uint64_t id, std::uint64_t features, con
 /// Another member with a real stream and a log of one entry.
 class lender final : public wire::peer_handler {
  public:
-  lender(entry has, std::uint64_t features)
+  /// The first transfer of its snapshot ends in the middle, without a word.
+  lender(entry has, std::uint64_t features, std::vector<std::byte> snapshot = {})
       : has_(std::move(has))
+      , snapshot_(std::move(snapshot))
       , transport_(loop_, network_, entropy_, options_of(2, features, "127.0.0.1:1"), *this, observer_) {
     loop_.start();
     std::promise<void> listening;
@@ -68,9 +70,7 @@ class lender final : public wire::peer_handler {
     loop_.stop();
   }
   [[nodiscard]] std::string address() const { return coro::to_string(transport_.listening()); }
-  int asked = 0;                         ///< read after it has answered
-  std::atomic<bool> breaks_off = false;  ///< it begins one transfer of a snapshot, and sends no second chunk
-  std::atomic<bool> asked_again = false; ///< for a snapshot, after that chunk had arrived
+  int asked = 0; ///< read after it has answered
 
  private:
   void on_peer_up(node_id, const wire::peer_info&) override {}
@@ -87,21 +87,23 @@ class lender final : public wire::peer_handler {
       }
   }
   void take(node_id from, const wire::snapshot_credit& c) {
-    has_credit_ = has_credit_ || c.status == wire::snapshot_status::more;
-    if (c.status != wire::snapshot_status::wanted) return;
-    asked_again = has_credit_;
-    if (!breaks_off.exchange(false)) return;
+    if (c.status != wire::snapshot_status::wanted || snapshot_.empty()) return;
+    const bool is_first = ++transfers_ == 1;
+    const auto bytes = std::span(snapshot_).first(is_first ? snapshot_.size() / 2 : snapshot_.size());
     transport_.send(from, wire::snapshot_chunk{.group = c.group,
                                                .term = term(3),
-                                               .mark = {.index = log_index(c.offset), .term = term(3)},
-                                               .transfer = 1,
-                                               .total_bytes = 100'000});
+                                               .mark = snapshot_at,
+                                               .transfer = transfers_,
+                                               .total_bytes = snapshot_.size(),
+                                               .last = !is_first,
+                                               .bytes = {.chunk = {}, .bytes = bytes}});
   }
   void on_peer_writable(node_id, bool) override {}
   std::optional<std::string> check_incarnation(node_id, incarnation, log_index) override { return std::nullopt; }
 
   entry has_;
-  bool has_credit_ = false;
+  const std::vector<std::byte> snapshot_;
+  std::uint64_t transfers_ = 0;
   coro::steady_clock clock_;
   coro::loop loop_{"lender", clock_};
   coro::asio_network network_;
@@ -211,12 +213,18 @@ TEST_CASE("the search for a snapshot ends if no member sends one") {
 
 // A member that sends while none leads stops when the election ends.
 TEST_CASE("a snapshot is asked for again if its sender breaks off without a word") {
-  lender other(entry_of(3, "the original"), 0);
-  other.breaks_off = true;
+  testing::memory_files its_files;
+  const auto writer = storage::snapshot_writer::create(
+      its_files, "/snapshots",
+      {.cluster = cluster_id(1), .group = in_group, .mark = snapshot_at, .created_unix_ms = 0});
+  REQUIRE(writer.value()->append(std::vector<std::byte>(1000)).has_value());
+  const std::string path = writer.value()->finish().value().path;
+  lender other(entry_of(3, "the original"), 0, its_files.contents(path));
   borrower b;
   REQUIRE(b.files.make_directory("/snapshots").has_value());
   const wire::transport_options others = options_of(1, 0, other.address());
-  node::peer_fetcher peers(others, b.clock, b.network, b.entropy, b.observer, {.nobody = 5s, .answer = 200ms});
-  CHECK(peers.fetch_snapshot({b.files, "/snapshots", cluster_id(1), in_group}, log_index(5), nullptr).has_error());
-  CHECK(other.asked_again.load());
+  node::peer_fetcher peers(others, b.clock, b.network, b.entropy, b.observer, {.answer = 200ms});
+  const auto fetched = peers.fetch_snapshot({b.files, "/snapshots", cluster_id(1), in_group}, log_index(5), nullptr);
+  REQUIRE_MESSAGE(fetched.has_value(), fetched.error().message());
+  CHECK(std::ranges::equal(b.files.contents(path), its_files.contents(path)));
 }
