@@ -29,7 +29,7 @@ namespace quorumd::api {
 /// as its shared pool has left, up to its own limit. So a few clients may hold much, and many leave some for the next.
 ///
 /// Requests and replies have separate pools, because waiting requests must not prevent the replies that would end
-/// them. Watches have a third, because they stay. Renewals have a fourth, because no load may end a lease.
+/// them. Watches have a third, because they stay. Renewals have their own, because no load may end a lease.
 
 /// No pool counts an empty buffer of a connection, so it keeps only this much memory.
 inline constexpr std::size_t idle_buffer_bytes = std::size_t{16} * 1024;
@@ -58,7 +58,8 @@ struct shared_budget {
   pool tenant_connections;     ///< the client port counts the connections of `default`
   pool requests;               ///< in flight
   pool request_bytes;          ///< in flight, or being received
-  pool renewal_bytes;          ///< renewals of leases that are not yet taken
+  pool renewals;               ///< of leases, in flight; these count in no other pool
+  pool renewal_bytes;          ///< renewals that are not yet taken, and do not fit `request_bytes`
   pool reply_bytes;            ///< made, and not yet taken by a socket
   pool reply_estimates;        ///< often far too high, so they hold back only further estimates
   pool join_bytes;             ///< for large watch responses, while they are joined from their parts
@@ -101,6 +102,7 @@ struct connection_budget {
       , requests(requests_max, &above.requests)
       , request_bytes(queue_bytes_max / 2, &above.request_bytes)
       , buffered_bytes(SIZE_MAX, &above.request_bytes)
+      , renewals(SIZE_MAX, &above.renewals)
       , renewal_bytes(SIZE_MAX, &above.renewal_bytes)
       , reply_bytes(queue_bytes_max / 2, &above.reply_bytes) {}
 
@@ -110,6 +112,7 @@ struct connection_budget {
   /// Requests that are incomplete or not yet taken. They must not count in `request_bytes`, because the connection
   /// stops taking requests while that pool is full.
   pool buffered_bytes;
+  pool renewals;
   pool renewal_bytes;
   pool reply_bytes;
   pool long_calls; ///< it has no limit, because their memory in `watch_bytes` bounds them

@@ -56,10 +56,6 @@ class pool {
     const std::size_t all = limit();
     return used() > all - all / 8 || (parent_ != nullptr && parent_->is_nearly_full());
   }
-  /// Whether reservation::try_grow(extra) would succeed now.
-  [[nodiscard]] bool has_unit(std::size_t extra) const {
-    return used() < limit() + extra && (parent_ == nullptr || parent_->has_unit(extra));
-  }
 
  private:
   friend class reservation;

@@ -9,10 +9,8 @@ namespace {
 constexpr std::size_t assured_bytes = 1024;
 /// The same for requests that are being received. It is enough to log in.
 constexpr std::size_t assured_buffered_bytes = 4096;
-/// Further slots for renewals of leases, when other requests are refused.
-constexpr std::size_t renewal_slots = 1024;
-/// Further slots for health and status, which are answered even when renewals are refused.
-constexpr std::size_t urgent_slots = renewal_slots + 64;
+/// Requests for health and status have so many further slots, so they are answered when all others are refused.
+constexpr std::size_t urgent_slots = 64;
 
 } // namespace
 
@@ -36,16 +34,13 @@ bool admission_control::has_reply_memory() const {
 }
 
 bool admission_control::has_memory() const {
+  if (!has_renewal_slot(1) && budget_.shared.requests.available(quarters_for_users() + 1) == 0) return false;
   return is_within_share(budget_.request_bytes, budget_.shared.request_bytes) && has_reply_memory();
 }
 
-/// A stream with many renewals leaves slots to other streams. All leave some to native clients, which cannot wait, and
-/// to further steps of the connection's calls.
-bool admission_control::may_renew(bool is_first) const {
-  if (session_.guest.is_guest()) return has_memory() && has_slot();
-  const std::size_t own_slots = session_.options.inflight_max;
-  return budget_.requests.used() < own_slots - own_slots / 16 && has_reply_memory() &&
-         budget_.shared.requests.has_unit(is_first ? renewal_slots / 4 * 3 : renewal_slots / 2);
+/// Each connection has one.
+bool admission_control::has_renewal_slot(std::size_t spare_quarters) const {
+  return !renewals_ || renewals_.amount() < budget_.shared.renewals.available(quarters_for_users() + spare_quarters);
 }
 
 bool admission_control::awaits_authorization() const {
@@ -54,10 +49,8 @@ bool admission_control::awaits_authorization() const {
          (available_in(budget_.shared.watch_bytes) < long_call_bytes || budget_.shared.requests.available(2) == 0);
 }
 
-bool admission_control::may_buffer(std::size_t more, bool is_renewal) {
-  const std::size_t own = buffers(is_renewal).used() + more;
-  if (own <= assured_buffered_bytes) return true;
-  if (is_renewal) return own <= available_in(budget_.shared.renewal_bytes);
+bool admission_control::may_buffer(std::size_t more) {
+  if (budget_.buffered_bytes.used() + more <= assured_buffered_bytes) return true;
   const pool& shared = budget_.shared.request_bytes;
   const bool is_examined = session_.guest.is_examined(); // first, because the verdict may come meanwhile
   if (more <= available_in(shared)) return true;
@@ -68,6 +61,24 @@ bool admission_control::may_buffer(std::size_t more, bool is_renewal) {
   return true;
 }
 
+/// A stream of renewals may move between the two pools, so all its bytes are counted anew.
+bool admission_control::buffer(reservation& held, std::size_t more, bool is_renewal, std::size_t own_limit) {
+  const std::size_t before = held.amount();
+  const std::size_t total = before + more;
+  held.release();
+  if (budget_.buffered_bytes.used() + total <= own_limit && may_buffer(total)) {
+    held = budget_.buffered_bytes.reserve(total);
+    return true;
+  }
+  const std::size_t own = budget_.renewal_bytes.used() + total;
+  if (is_renewal && own <= std::max(assured_buffered_bytes, available_in(budget_.shared.renewal_bytes) / 2)) {
+    held = budget_.renewal_bytes.reserve(total);
+    return true;
+  }
+  held.resize(before);
+  return false;
+}
+
 bool admission_control::keyspace_admits(std::uint64_t id, bool for_all) const {
   session_.loop.assert_here();
   if (!session_.pass) return true;
@@ -76,26 +87,38 @@ bool admission_control::keyspace_admits(std::uint64_t id, bool for_all) const {
   return no.text == nullptr;
 }
 
-bool admission_control::take_slot(reservation& into, std::uint64_t id, std::size_t extra_slots, bool for_all) {
+bool admission_control::take_slot(reservation& into, std::uint64_t id, bool urgent, bool for_all) {
   ++arrived_;
   if (!keyspace_admits(id, for_all)) return false;
   const bool within_share = !has_requests() || !session_.guest.is_guest() || available_in(budget_.shared.requests) != 0;
-  if (within_share && !budget_.requests.is_full() && into.try_grow(extra_slots)) return true;
+  if (within_share && !budget_.requests.is_full() && into.try_grow(urgent ? urgent_slots : 0)) return true;
   session_.protocol->refuse(id, node::request_errc::overloaded, node::describe(node::request_errc::overloaded));
   return false;
 }
 
 bool admission_control::admit(std::uint64_t id, bool urgent, bool for_all) {
-  return take_slot(slots_, id, urgent ? urgent_slots : 0, for_all);
+  return take_slot(slots_, id, urgent, for_all);
 }
 
 bool admission_control::admit_renewal(std::uint64_t id) {
-  return take_slot(slots_, id, renewal_slots, false);
+  if (!has_renewal_slot(0)) return admit(id);
+  ++arrived_;
+  if (!keyspace_admits(id, false)) return false;
+  renewals_.grow(1);
+  is_last_in_renewal_slot_ = true;
+  return true;
+}
+
+std::size_t admission_control::add_request_bytes(std::size_t bytes) {
+  QUORUMD_INVARIANT(bytes != 0, "only a renewal holds no bytes");
+  if (std::exchange(is_last_in_renewal_slot_, false)) return 0;
+  request_bytes_.grow(bytes);
+  return bytes;
 }
 
 std::shared_ptr<admission_control::ticket> admission_control::admit_local(std::uint64_t id) {
   reservation slot(budget_.requests);
-  if (!take_slot(slot, id, 0, true)) return nullptr;
+  if (!take_slot(slot, id, false, true)) return nullptr;
   return std::make_shared<ticket>(session_, std::move(slot), reservation());
 }
 
@@ -130,7 +153,8 @@ node::reply_to admission_control::pin() {
 }
 
 void admission_control::answered(const reply_batch& batch) {
-  slots_.shrink(batch.requests);
+  slots_.shrink(batch.requests - batch.renewals);
+  renewals_.shrink(batch.renewals);
   request_bytes_.shrink(batch.request_bytes);
   long_calls_.shrink(batch.long_calls);
   QUORUMD_INVARIANT(slots_ || !request_bytes_, "the last answer returns the last bytes of requests");

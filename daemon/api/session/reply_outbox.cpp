@@ -70,6 +70,7 @@ void reply_outbox::answer_made(const node::reply_to& to, std::size_t staged_befo
   backpressure_.remove_estimate(to.reserved);
   ++staged_batch_.requests;
   staged_batch_.request_bytes += to.held_bytes;
+  if (to.held_bytes == 0) ++staged_batch_.renewals;
 }
 
 bool reply_outbox::has_room(const node::reply_to& to) const {
@@ -92,6 +93,7 @@ void reply_outbox::flush() {
     const std::lock_guard lock(mutex_);
     flushed_batch_.requests += std::exchange(staged_batch_.requests, 0);
     flushed_batch_.request_bytes += std::exchange(staged_batch_.request_bytes, 0);
+    flushed_batch_.renewals += std::exchange(staged_batch_.renewals, 0);
     flushed_batch_.long_calls += std::exchange(staged_batch_.long_calls, 0);
     flushed_batch_.dropped += std::exchange(staged_batch_.dropped, 0);
     flushed_batch_.memory.absorb(std::move(memory));

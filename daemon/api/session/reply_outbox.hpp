@@ -36,6 +36,7 @@ struct reply_batch {
   // These return to admission_control.
   std::size_t requests = 0;
   std::size_t request_bytes = 0;
+  std::size_t renewals = 0; ///< those of `requests` that held a slot for renewals, and no bytes
   std::size_t long_calls = 0;
 
   std::size_t dropped = 0;    ///< answers that wire::reply_dropped replaced

@@ -298,8 +298,7 @@ void service::submit_writes() {
 /// The request's bytes count until it is answered. The answer returns them through reply_to::held_bytes.
 node::reply_to service::answer(std::uint64_t id, std::uint32_t slot, std::size_t request_bytes,
                                const node::credentials_ref& by, const node::request_subject& about, bool is_write) {
-  const std::size_t held = request_bytes + request_overhead;
-  admission_.add_request_bytes(held);
+  const std::size_t held = admission_.add_request_bytes(request_bytes + request_overhead);
   request_trace& t = session_.neighbours.traces.take();
   static_cast<node::stage_timer&>(t) = node::stage_timer(session_.read_at);
   t.operation = about.operation;

@@ -39,9 +39,7 @@ TEST_CASE("a refused unit stays in no pool") {
   CHECK_FALSE(r.try_grow());
   CHECK(connection.used() == 0);
   CHECK(member.used() == 2);
-  CHECK(connection.has_unit(1));
   CHECK(r.try_grow(1)); // an urgent request
-  CHECK_FALSE(connection.has_unit(1));
   CHECK_FALSE(r.try_grow(1));
 }
 

@@ -58,8 +58,7 @@ std::vector<std::int32_t> call_intake::late(coro::time_point now, coro::duration
 bool call_intake::may_take(const call& c) const {
   const admission_control& admission = service_.admission();
   if (admission.awaits_authorization()) return false;
-  if (renews(c.head.what)) return admission.may_renew(!c.handler || c.handler->has_answered_all());
-  return admission.has_memory() && admission.has_slot();
+  return (renews(c.head.what) && admission.may_renew()) || (admission.has_memory() && admission.has_slot());
 }
 
 void call_intake::wait(call& c) {

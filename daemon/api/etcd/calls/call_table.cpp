@@ -72,15 +72,12 @@ std::optional<grpc_status> call_table::append(call& c, std::span<const std::byte
                                                           std::to_string(most - prefix_bytes) + ")"};
   }
   // Incomplete requests have a limit for each client, and one for all clients.
-  pool& buffers = service_.admission().buffers(renews(c.head.what));
-  if (buffers.used() + bytes.size() > service_.options().queue_bytes_max / 2 + most ||
-      !service_.admission().may_buffer(bytes.size(), renews(c.head.what))) {
+  const std::size_t own_limit = service_.options().queue_bytes_max / 2 + most;
+  if (!service_.admission().buffer(c.body_memory, bytes.size(), renews(c.head.what), own_limit)) {
     drop_body(c);
     return no_memory_for_request();
   }
-  if (c.body.empty()) c.body_memory = reservation(buffers);
   c.body.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-  c.body_memory.grow(bytes.size());
   return std::nullopt;
 }
 

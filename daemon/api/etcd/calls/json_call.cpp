@@ -13,7 +13,7 @@ std::optional<grpc_status> json_call::parse(std::span<const std::byte> text, boo
   service_.loop().assert_here();
   last_text_at_ = service_.read_at();
   if (codec_.bytes() + text.size() > text_bytes_max(service_.options())) return request_too_large();
-  if (!service_.admission().may_buffer(text.size(), renews(options_.what))) return no_memory_for_request();
+  if (!service_.admission().buffer(unparsed_, text.size(), renews(options_.what))) return no_memory_for_request();
 
   bool is_valid = codec_.take(text, into.messages);
   into.is_complete = is_last || (options_.has_no_end && codec_.has_all());

@@ -91,7 +91,7 @@ class json_call final : public message_sink {
   json_framing& to_;
   const options options_;
   json_codec codec_;
-  reservation unparsed_{service_.admission().buffers(renews(options_.what))};
+  reservation unparsed_;
   coro::time_point last_text_at_;
   std::size_t made_text_bytes_ = 0;
   std::size_t sent_text_bytes_ = 0;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <thread>
 
 using namespace quorumd;
 using namespace quorumd::testing;
@@ -69,6 +70,16 @@ struct lease_rig {
     for (int i = 0; i < times; ++i) client.say(stream, r);
     int renewed = 0;
     while (renewed < times && client.next<pb::LeaseKeepAliveResponse>(stream).ttl() > 0) ++renewed;
+    return renewed;
+  }
+  int renew_natively(std::uint64_t id, std::uint64_t times) {
+    const kv::command renewal = kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(id)};
+    wire::byte_buffer out;
+    for (std::uint64_t i = 1; i <= times; ++i) client::encode_request(out, i, 20s, renewal);
+    raw_connection holder(at(rig));
+    const std::jthread sends([&] { (void)holder.send(out); });
+    int renewed = 0;
+    for (const auto& [number, code] : replies(holder, times)) renewed += code == request_errc::none ? 1 : 0;
     return renewed;
   }
   /// Sends puts that wait for the disk. They become smaller, so at last the member refuses even the smallest.
@@ -206,7 +217,15 @@ TEST_CASE("lease: it is renewed while native puts exceed the memory for requests
   for (int i = 0; i < 70; ++i) REQUIRE(others.emplace_back(at(l.rig)).send(out));
   REQUIRE(comes_true([&] { return l.rig.held_bytes() >= 4'000'000; }));
   CHECK(l.renew_often(1, 5000) == 5000);
+  CHECK(l.renew_natively(1, 4000) == 4000);
   l.rig.release_disk();
+}
+
+TEST_CASE("lease: renewals beyond their own budget use that of other requests") {
+  lease_rig l({.loops = 2, .clients = {.queues_bytes_max = std::size_t{4} << 20}});
+  REQUIRE(l.grant(1, 1000).ok());
+  CHECK(l.renew_often(1, 100'000) == 100'000);
+  CHECK(comes_true([&] { return l.rig.held_bytes() == 0; }));
 }
 
 TEST_CASE("lease: it is renewed while waiting puts take all slots") {
@@ -215,8 +234,7 @@ TEST_CASE("lease: it is renewed while waiting puts take all slots") {
   grpc_client other(at(l.rig));
   l.overload(other);
   CHECK(l.renew_often(1, 5000) == 5000);
-  CHECK(
-      served(l.rig.call(kv::command(kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(1)}))));
+  CHECK(l.renew_natively(1, 4000) == 4000);
   l.rig.release_disk();
 }
 
