@@ -58,7 +58,7 @@ struct shared_budget {
   pool tenant_connections;     ///< the client port counts the connections of `default`
   pool requests;               ///< in flight
   pool request_bytes;          ///< in flight, or being received
-  pool renewals;               ///< of leases, in flight; these count in no other pool
+  pool renewals;               ///< renewals of leases in flight, which count in no other pool
   pool renewal_bytes;          ///< renewals that are not yet taken, and do not fit `request_bytes`
   pool reply_bytes;            ///< made, and not yet taken by a socket
   pool reply_estimates;        ///< often far too high, so they hold back only further estimates
