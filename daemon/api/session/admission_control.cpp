@@ -62,11 +62,11 @@ bool admission_control::may_buffer(std::size_t more) {
 }
 
 /// A stream of renewals may move between the two pools, so all its bytes are counted anew.
-bool admission_control::buffer(reservation& held, std::size_t more, bool is_renewal, std::size_t own_limit) {
+bool admission_control::buffer(reservation& held, std::size_t more, bool is_renewal) {
   const std::size_t before = held.amount();
   const std::size_t total = before + more;
   held.release();
-  if (budget_.buffered_bytes.used() + total <= own_limit && may_buffer(total)) {
+  if (may_buffer(total)) {
     held = budget_.buffered_bytes.reserve(total);
     return true;
   }

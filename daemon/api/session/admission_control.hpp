@@ -70,8 +70,8 @@ class admission_control {
   [[nodiscard]] std::size_t available_in(const pool& p) const { return p.available(quarters_for_users()); }
   /// Whether so many more bytes may be received for an incomplete request.
   [[nodiscard]] bool may_buffer(std::size_t more);
-  /// Raises the memory of a request that is not yet taken, if the connection then buffers at most `own_limit`.
-  [[nodiscard]] bool buffer(reservation& held, std::size_t more, bool is_renewal, std::size_t own_limit = SIZE_MAX);
+  /// Raises the memory of a request that is not yet taken. False: it stays as it was.
+  [[nodiscard]] bool buffer(reservation& held, std::size_t more, bool is_renewal);
   /// Whether the client took more than the guests' share while it was examined, and has turned out to be a guest.
   [[nodiscard]] bool has_overdrawn() const {
     return has_borrowed_ && !session_.guest.is_examined() && session_.guest.is_guest();

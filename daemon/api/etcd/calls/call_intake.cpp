@@ -42,7 +42,7 @@ void call_intake::end_trial(call& c, bool is_too_large) {
   const bool writes = c.head.what == method::txn || c.head.what == method::delete_range;
   const call_request r(context_, c, std::string_view(c.body).substr(prefix_bytes));
   if (is_too_large) (writes ? serve_large_write : serve_lease_pages)(r);
-  call_table::drop_body(c);
+  calls_.drop_body(c);
 }
 
 std::vector<std::int32_t> call_intake::late(coro::time_point now, coro::duration timeout) const {
@@ -121,7 +121,7 @@ std::optional<grpc_status> call_intake::admit(call& c) {
 /// Nothing closes the call before this function returns.
 void call_intake::take_unary(call& c) {
   if (start(c)) take_only_message(c);
-  if (c.stage != call_stage::trial) call_table::drop_body(c);
+  if (c.stage != call_stage::trial) calls_.drop_body(c);
 }
 
 void call_intake::take_only_message(call& c) {
@@ -157,8 +157,8 @@ void call_intake::take_stream(call& c, bool in_turn) {
     c.handler->take_message(message);
     rest.remove_prefix(prefix_bytes + message.size());
   }
-  if (c.ended()) return call_table::drop_body(c);
-  call_table::consume(c, c.body.size() - rest.size());
+  if (c.ended()) return calls_.drop_body(c);
+  calls_.consume(c, c.body.size() - rest.size());
   if (c.is_drained()) output_.finish(c.id, {});
 }
 

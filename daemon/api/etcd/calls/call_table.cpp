@@ -71,13 +71,15 @@ std::optional<grpc_status> call_table::append(call& c, std::span<const std::byte
                                                           std::to_string(received) + " vs. " +
                                                           std::to_string(most - prefix_bytes) + ")"};
   }
-  // Incomplete requests have a limit for each client, and one for all clients.
-  const std::size_t own_limit = service_.options().queue_bytes_max / 2 + most;
-  if (!service_.admission().buffer(c.body_memory, bytes.size(), renews(c.head.what), own_limit)) {
+  // Incomplete requests have a limit for each client, and one for all clients. Its puts leave room for its renewals.
+  const bool is_renewal = renews(c.head.what);
+  const std::size_t own_limit = service_.options().queue_bytes_max / 2 + (is_renewal ? 2 * most : most);
+  if (body_bytes_ + bytes.size() > own_limit || !service_.admission().buffer(c.body_memory, bytes.size(), is_renewal)) {
     drop_body(c);
     return no_memory_for_request();
   }
   c.body.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+  body_bytes_ += bytes.size();
   return std::nullopt;
 }
 
@@ -85,6 +87,7 @@ void call_table::consume(call& c, std::size_t bytes) {
   if (bytes == 0) return;
   drop_front(c.body, bytes);
   c.body_memory.shrink(bytes);
+  body_bytes_ -= bytes;
 }
 
 } // namespace quorumd::api::etcd

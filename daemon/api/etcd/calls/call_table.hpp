@@ -33,8 +33,8 @@ class call_table {
   /// Appends to the call's body. A refusal drops the whole body.
   [[nodiscard]] std::optional<grpc_status> append(call& c, std::span<const std::byte> bytes);
   /// Drops the first bytes of the body.
-  static void consume(call& c, std::size_t bytes);
-  static void drop_body(call& c) { consume(c, c.body.size()); }
+  void consume(call& c, std::size_t bytes);
+  void drop_body(call& c) { consume(c, c.body.size()); }
 
   /// Null: there is no such call.
   [[nodiscard]] call* find(std::int32_t id) {
@@ -52,6 +52,7 @@ class call_table {
   service& service_;
   std::map<std::int32_t, call> calls_;
   spare_list<std::map<std::int32_t, call>::node_type> spare_; ///< nodes of closed calls, to be used again
+  std::size_t body_bytes_ = 0;                                ///< the sum over all calls
   std::size_t lasting_ = 0;                                   ///< number of calls that may last
 };
 

@@ -42,9 +42,8 @@ class keep_alive_call final : public long_call {
  private:
   /// Checks the caller's JWT again, because it may have expired since the stream began.
   const node::credentials_ref& caller() {
-    // Not in the call's head, because the connection would then stop being a guest.
-    if (context_.service.options().opens_members_and_renewals()) return node::of_the_member();
     node::credentials_ref& by = call_.head.by;
+    if (context_.service.options().opens_members_and_renewals()) by = node::of_the_member();
     if (const node::credentials_ref before = by; before && !before->jwt.empty())
       by = context_.service.rights().caller_with(before->jwt);
     return by;

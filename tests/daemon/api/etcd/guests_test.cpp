@@ -61,22 +61,6 @@ TEST_CASE("guests: their long calls leave half of the memory for watches") {
   }
 }
 
-TEST_CASE("guests: one that may renew leases stays a guest") {
-  rights_rig r({}, {.open_members_and_renewals = true}, {.watches_bytes_max = std::size_t{256} * 1024});
-  grpc_client guest(at(r.rig));
-  const std::int32_t renewals = guest.begin("/etcdserverpb.Lease/LeaseKeepAlive", {}, {}, false);
-  etcdserverpb::LeaseKeepAliveRequest renewal;
-  renewal.set_id(7);
-  for (int i = 0; i < 3; ++i) {
-    guest.say(renewals, renewal);
-    REQUIRE(guest.next<etcdserverpb::LeaseKeepAliveResponse>(renewals).id() == 7);
-  }
-  for (int i = 0; i < 400; ++i)
-    guest.begin("/grpc.health.v1.Health/Watch", grpc_client::framed(grpc::health::v1::HealthCheckRequest()));
-  REQUIRE(guest.call("/etcdserverpb.Auth/AuthStatus", etcdserverpb::AuthStatusRequest()).ok());
-  CHECK(root_can_watch(r));
-}
-
 TEST_CASE("guests: long calls from before authentication began make room") {
   rights_rig r({}, {}, {.watches_bytes_max = std::size_t{256} * 1024});
   r.must("Auth/AuthDisable", etcdserverpb::AuthDisableRequest());

@@ -345,6 +345,17 @@ TEST_CASE("json: a client that waits for a lock may leave") {
   }
 }
 
+TEST_CASE("json: incomplete text does not count towards the limit for a connection's messages") {
+  node_rig rig(with(1, {.queue_bytes_max = std::size_t{4} << 20}));
+  REQUIRE(served(rig.call(client::health_request{})));
+  grpc_client c(at(rig));
+  const grpc_client::headers json{{"content-type", "application/json"}};
+  const std::string begun = R"({"key":"YQ==","value":")" + std::string(1'000'000, 'A');
+  for (int i = 0; i < 5; ++i) c.begin("/v3/kv/put", begun, json, false);
+  REQUIRE(comes_true([&] { return c.turn(1ms) && rig.held_bytes() >= 5'000'000; }));
+  CHECK(c.wait(c.begin("/v3/kv/put", begun + R"("})", json)).http == "200");
+}
+
 TEST_CASE("json: over HTTP/2 too, beside gRPC") {
   for (const std::size_t loops : {1U, 2U}) {
     node_rig rig(with(loops));
