@@ -5,7 +5,7 @@
 namespace quorumd::api {
 namespace {
 
-/// About 2 MiB. One connection gets half, which renews 5,000 leases a second even over a round trip of 100 ms.
+/// One connection gets up to half. Beyond this limit, each connection still gets one.
 constexpr std::size_t renewals_max = 1024;
 
 pool child_of(shared_budget* member, pool shared_budget::* which) {
