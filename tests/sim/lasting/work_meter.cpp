@@ -62,9 +62,12 @@ complaint work_meter::check() const {
       members * (2 * data + 512 * heartbeats + members * status_bytes) + seconds / 2 * state;
   const std::uint64_t syncs = p.charter ? 4 * (entries + 2 * seconds) : entries; // HotStuff saves each vote
   const auto attempts = static_cast<std::uint64_t>(p.lasting == lasting_fault::full_disk ? time / s.retry_after : 0);
+  // After a snapshot, a full member frees its old segment. Only the header of a new segment can do that.
+  const std::uint64_t rolls = std::min(attempts, cluster_.counts()[counter::snapshots_taken] - snapshots_before_);
   // A sync writes whole pages, and a segment is cleared before its use.
   const std::uint64_t written_most =
-      members * (4 * data + 16'384 * syncs + 8 * p.wal.segment_bytes + 2 * snapshots * state) + attempts * state;
+      members * (4 * data + 16'384 * syncs + 8 * p.wal.segment_bytes + 2 * snapshots * state) + attempts * state +
+      rolls * p.wal.segment_bytes;
   const auto excess = [&](const std::string& verb, std::uint64_t bytes, std::uint64_t most) {
     const std::string text = "the members " + verb + " " + std::to_string(bytes) + " bytes in " +
                              std::to_string(seconds) + " s, and " + std::to_string(most) + " are enough";

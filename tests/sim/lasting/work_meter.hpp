@@ -27,6 +27,7 @@ class work_meter {
   const std::uint64_t sent_before_ = sent();
   const std::uint64_t written_before_ = written();
   const std::uint64_t applied_before_ = applied();
+  const std::uint64_t snapshots_before_ = cluster_.counts()[counter::snapshots_taken];
   const std::uint64_t checkpoints_before_ = cluster_.changes().checkpoints();
   const std::uint64_t leases_before_ = cluster_.changes().leases().standing();
 };
