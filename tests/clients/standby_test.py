@@ -1025,7 +1025,7 @@ class Promotion(StandbyTest):
                     run(standby(target, "promote", "--abort"), check=False)
                 paused.send_signal(signal.SIGCONT)
                 asking.result()
-            time.sleep(0.2)
+            time.sleep(0.2)  # gives the outdated replicator time to do the wrong thing
             self.end(paused)
             if state(target)["state"] == "promoted":
                 source, target = target, source
