@@ -38,6 +38,12 @@ std::string text_of(const client::member_change& c) {
   return s;
 }
 
+/// A leader that replays its log sees the data directories that members had earlier.
+bool knows_directories(node::node& leading) {
+  const auto& core = leading.the_raft().core();
+  return core.soft().serving && leading.the_keyspace().state().applied() >= core.commit();
+}
+
 } // namespace
 
 member_changes::member_changes(scheduler& s, cluster& c, nemesis& trouble, const plan& p, fault_script& f, counters& n)
@@ -231,6 +237,7 @@ void member_changes::find_lost_newcomer() {
   const node_id leader = plan_.lost_newcomers_per_mille == 0 ? node_id() : cluster_.leader();
   if (!leader) return;
   node::node& n = cluster_.the_node(leader);
+  if (!knows_directories(n)) return;
   for (const auto& [id, record] : n.the_raft().members().tracker().in_force().records) {
     if (id == without_machine) continue;
     const auto recorded = n.the_keyspace().state().members().recorded(id);
@@ -254,8 +261,7 @@ void member_changes::bring_back() {
   const node_id leader = cluster_.leader();
   if (!leader) return;
   node::node& n = cluster_.the_node(leader);
-  if (!n.the_raft().core().soft().serving || n.the_keyspace().state().applied() < n.the_raft().core().commit())
-    return; // the leader does not know yet which directory is recorded
+  if (!knows_directories(n)) return;
   if (!n.the_raft().members().tracker().in_force().records.contains(lost_) ||
       !n.the_keyspace().state().members().recorded(lost_)) {
     ++counters_[counter::replaced_disks]; // it may join again, or was removed
