@@ -31,9 +31,10 @@ node::request_subject subject_of_read(const client::range_read& r) {
   return {"get", r.request.key, r.request.range_end};
 }
 
+/// The bytes of a renewal are not counted, so it must carry nothing else.
 bool is_renewal(const kv::command& c) {
   const auto* q = std::get_if<kv::lease_question>(&c);
-  return q != nullptr && q->what == kv::lease_question::kind::renew;
+  return q != nullptr && q->what == kv::lease_question::kind::renew && !q->keys && q->after.empty();
 }
 
 std::string_view copy_into(std::byte*& at, std::string_view text) {

@@ -33,7 +33,7 @@ void call_intake::whole(call& c) {
   c.whole = true;
   if (is_client_streaming(c.head.what)) return take_stream(c);
   if (c.stage != call_stage::opened) return;
-  if (has_waiting() || !may_take(c)) return wait(c);
+  if (!others_.empty() || !may_take(c)) return wait(c);
   take_unary(c);
 }
 
@@ -58,18 +58,28 @@ std::vector<std::int32_t> call_intake::late(coro::time_point now, coro::duration
 bool call_intake::may_take(const call& c) const {
   const admission_control& admission = service_.admission();
   if (admission.awaits_authorization()) return false;
-  return (renews(c.head.what) && admission.may_renew()) || (admission.has_memory() && admission.has_slot());
+  if (renews(c.head.what)) {
+    if (admission.may_renew()) return true;
+    if (!others_.empty()) return false;
+  }
+  return admission.has_memory() && admission.has_slot();
 }
 
 void call_intake::wait(call& c) {
-  if (!std::exchange(c.queued, true)) waiting_.insert(renews(c.head.what) ? waiting_.begin() : waiting_.end(), c.id);
+  if (!std::exchange(c.queued, true)) queue_of(c).push_back(c.id);
 }
 
 void call_intake::take_waiting() {
-  while (has_waiting()) {
-    call* const c = calls_.find(waiting_.front());
+  take_from(others_);
+  take_from(renewals_);
+  end_of_read();
+}
+
+void call_intake::take_from(call_queue& waiting) {
+  while (!waiting.empty()) {
+    call* const c = calls_.find(waiting.front());
     if (c != nullptr && !may_take(*c)) break;
-    waiting_.pop_front();
+    waiting.pop_front();
     if (c == nullptr) continue;
     c->queued = false;
     if (is_client_streaming(c->head.what))
@@ -77,16 +87,21 @@ void call_intake::take_waiting() {
     else
       take_unary(*c);
   }
-  end_of_read();
 }
 
 void call_intake::refuse_waiting(const grpc_status& s) {
-  for (const std::int32_t id : std::exchange(waiting_, {})) {
+  others_.append_range(std::exchange(renewals_, {}));
+  for (const std::int32_t id : std::exchange(others_, {})) {
     call* const c = calls_.find(id);
     if (c == nullptr) continue;
     c->queued = false;
     if (!c->holds_slot() && !c->ended()) output_.finish(id, s);
   }
+}
+
+void call_intake::forget_waiting() {
+  renewals_.clear();
+  others_.clear();
 }
 
 bool call_intake::start(call& c) {
@@ -144,7 +159,7 @@ void call_intake::take_stream(call& c, bool in_turn) {
   }
   std::string_view rest = c.body;
   while (!c.ended() && rest.size() >= prefix_bytes && rest.size() - prefix_bytes >= message_length(rest)) {
-    if (!may_take(c) || (has_waiting() && !in_turn && !renews(c.head.what))) {
+    if (!may_take(c) || (!in_turn && !queue_of(c).empty())) {
       wait(c);
       break;
     }

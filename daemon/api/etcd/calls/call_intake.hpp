@@ -18,8 +18,8 @@
 namespace quorumd::api::etcd {
 
 /// Cuts the bytes of calls into messages, and passes each to its service (services.hpp). While the client's budget
-/// allows no more requests, calls wait here in their order. Renewals of leases come first. Belongs to the connection's
-/// loop.
+/// allows no more requests, calls wait here in their order. Streams of renewals have a budget and a queue of their own.
+/// They get the budget of other calls only while none of those waits. Belongs to the connection's loop.
 class call_intake {
  public:
   call_intake(service& s, call_table& calls, call_output& output, event_encoder& events)
@@ -38,18 +38,22 @@ class call_intake {
   /// The calls whose request is incomplete and has not continued for so long.
   [[nodiscard]] std::vector<std::int32_t> late(coro::time_point now, coro::duration timeout) const;
 
-  [[nodiscard]] bool has_waiting() const { return !waiting_.empty(); }
+  [[nodiscard]] bool has_waiting() const { return !renewals_.empty() || !others_.empty(); }
   /// Continues waiting calls while the budget allows it.
   void take_waiting();
-  /// Empties the queue, and ends those of its calls that hold no slot.
+  /// Empties the queues, and ends those of their calls that hold no slot.
   void refuse_waiting(const grpc_status& s);
-  /// Empties the queue, because the client has left.
-  void forget_waiting() { waiting_.clear(); }
+  /// Empties the queues, because the client has left.
+  void forget_waiting();
 
  private:
+  using call_queue = std::deque<std::int32_t>;
+
+  [[nodiscard]] call_queue& queue_of(const call& c) { return renews(c.head.what) ? renewals_ : others_; }
   /// Whether there is memory and a slot for the call's next request.
   [[nodiscard]] bool may_take(const call& c) const;
   void wait(call& c);
+  void take_from(call_queue& waiting);
   /// False: the call was refused.
   [[nodiscard]] bool start(call& c);
   [[nodiscard]] std::optional<grpc_status> admit(call& c);
@@ -63,7 +67,8 @@ class call_intake {
   call_output& output_;
   google::protobuf::Arena arena_;
   const call_context context_;
-  std::deque<std::int32_t> waiting_;
+  call_queue renewals_;
+  call_queue others_;
 };
 
 } // namespace quorumd::api::etcd

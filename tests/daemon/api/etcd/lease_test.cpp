@@ -7,9 +7,11 @@
 
 #include <doctest/doctest.h>
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <string_view>
 #include <thread>
 
 using namespace quorumd;
@@ -72,8 +74,9 @@ struct lease_rig {
     while (renewed < times && client.next<pb::LeaseKeepAliveResponse>(stream).ttl() > 0) ++renewed;
     return renewed;
   }
-  int renew_natively(std::uint64_t id, std::uint64_t times) {
-    const kv::command renewal = kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(id)};
+  int renew_natively(std::uint64_t id, std::uint64_t times, std::string_view after = {}) {
+    const kv::command renewal =
+        kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(id), .after = after};
     wire::byte_buffer out;
     for (std::uint64_t i = 1; i <= times; ++i) client::encode_request(out, i, 20s, renewal);
     raw_connection holder(at(rig));
@@ -236,6 +239,44 @@ TEST_CASE("lease: it is renewed while waiting puts take all slots") {
   CHECK(l.renew_often(1, 5000) == 5000);
   CHECK(l.renew_natively(1, 4000) == 4000);
   l.rig.release_disk();
+}
+
+TEST_CASE("lease: a renewal that carries other data counts like any request") {
+  lease_rig l({.loops = 2, .clients = {.inflight_max = 20}});
+  REQUIRE(l.grant(1, 1000).ok());
+  const std::string padding(100'000, 'x');
+  CHECK(l.renew_natively(1, 1, padding) == 1);
+  grpc_client other(at(l.rig));
+  l.overload(other);
+  CHECK(l.renew_natively(1, 1, padding) == 0);
+  l.rig.release_disk();
+}
+
+TEST_CASE("lease: endless streams of renewals take turns, and let other calls pass") {
+  constexpr std::size_t backlog = 10'000; // far more than may be in flight
+  lease_rig l({.loops = 2, .clients = {.inflight_max = 20}});
+  REQUIRE(l.grant(1, 1000).ok());
+  pb::LeaseKeepAliveRequest renewal;
+  renewal.set_id(1);
+  const std::size_t answer_bytes = grpc_client::framed(l.renew(l.keep_alive(), 1)).size();
+  struct stream {
+    std::int32_t id = 0;
+    std::size_t sent = 0;
+  };
+  std::array streams{stream{.id = l.keep_alive()}, stream{.id = l.keep_alive()}};
+  const auto answered = [&](const stream& s) { return l.client.so_far(s.id).body.size() / answer_bytes; };
+  const auto renew_until = [&](std::size_t answers) {
+    while (answered(streams[0]) + answered(streams[1]) < answers) {
+      for (stream& s : streams)
+        for (; s.sent < answered(s) + backlog; ++s.sent) l.client.say(s.id, renewal);
+      REQUIRE(l.client.turn(10s));
+    }
+  };
+  renew_until(backlog);
+  const auto list = l.client.begin("/etcdserverpb.Lease/LeaseLeases", grpc_client::framed(pb::LeaseLeasesRequest()));
+  renew_until(10 * backlog);
+  CHECK(l.client.so_far(list).ok());
+  for (const stream& s : streams) CHECK(answered(s) > 2 * backlog);
 }
 
 TEST_CASE("lease: more leases than one reply of the leader has are all listed") {
