@@ -11,6 +11,9 @@
 namespace quorumd::api::etcd {
 namespace {
 
+/// So many renewals go before each other call that waits. They are small, and a late one can cost a lease.
+constexpr std::size_t renewals_in_turn_max = 256;
+
 grpc_status compressed_message() {
   return {grpc_code::internal, "grpc: compressed flag set with identity or empty encoding"};
 }
@@ -33,7 +36,7 @@ void call_intake::whole(call& c) {
   c.whole = true;
   if (is_client_streaming(c.head.what)) return take_stream(c);
   if (c.stage != call_stage::opened) return;
-  if (!others_.empty() || !may_take(c)) return wait(c);
+  if (has_waiting() || !may_take(c)) return wait(c);
   take_unary(c);
 }
 
@@ -60,7 +63,7 @@ bool call_intake::may_take(const call& c) const {
   if (admission.awaits_authorization()) return false;
   if (renews(c.head.what)) {
     if (admission.may_renew()) return true;
-    if (!others_.empty()) return false;
+    if (!others_.empty() && renewals_in_turn_ >= renewals_in_turn_max) return false;
   }
   return admission.has_memory() && admission.has_slot();
 }
@@ -70,23 +73,26 @@ void call_intake::wait(call& c) {
 }
 
 void call_intake::take_waiting() {
-  take_from(others_);
-  take_from(renewals_);
+  for (;;) {
+    if (take_first(renewals_)) continue;
+    if (!take_first(others_)) break;
+    renewals_in_turn_ = 0;
+  }
   end_of_read();
 }
 
-void call_intake::take_from(call_queue& waiting) {
-  while (!waiting.empty()) {
-    call* const c = calls_.find(waiting.front());
-    if (c != nullptr && !may_take(*c)) break;
-    waiting.pop_front();
-    if (c == nullptr) continue;
-    c->queued = false;
-    if (is_client_streaming(c->head.what))
-      take_stream(*c, true);
-    else
-      take_unary(*c);
-  }
+bool call_intake::take_first(call_queue& waiting) {
+  if (waiting.empty()) return false;
+  call* const c = calls_.find(waiting.front());
+  if (c != nullptr && !may_take(*c)) return false;
+  waiting.pop_front();
+  if (c == nullptr) return true;
+  c->queued = false;
+  if (is_client_streaming(c->head.what))
+    take_stream(*c, true);
+  else
+    take_unary(*c);
+  return true;
 }
 
 void call_intake::refuse_waiting(const grpc_status& s) {
@@ -159,7 +165,8 @@ void call_intake::take_stream(call& c, bool in_turn) {
   }
   std::string_view rest = c.body;
   while (!c.ended() && rest.size() >= prefix_bytes && rest.size() - prefix_bytes >= message_length(rest)) {
-    if (!may_take(c) || (!in_turn && !queue_of(c).empty())) {
+    const bool is_behind = !in_turn && (renews(c.head.what) ? !renewals_.empty() : has_waiting());
+    if (is_behind || !may_take(c)) {
       wait(c);
       break;
     }
@@ -169,6 +176,7 @@ void call_intake::take_stream(call& c, bool in_turn) {
     }
     const std::string_view message = rest.substr(prefix_bytes, message_length(rest));
     output_.count_received(c);
+    if (renews(c.head.what)) ++renewals_in_turn_;
     c.handler->take_message(message);
     rest.remove_prefix(prefix_bytes + message.size());
   }

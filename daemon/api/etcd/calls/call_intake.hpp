@@ -19,7 +19,7 @@ namespace quorumd::api::etcd {
 
 /// Cuts the bytes of calls into messages, and passes each to its service (services.hpp). While the client's budget
 /// allows no more requests, calls wait here in their order. Streams of renewals have a budget and a queue of their own.
-/// They get the budget of other calls only while none of those waits. Belongs to the connection's loop.
+/// At the budget of other calls, the two queues take turns, so neither starves. Belongs to the connection's loop.
 class call_intake {
  public:
   call_intake(service& s, call_table& calls, call_output& output, event_encoder& events)
@@ -53,7 +53,8 @@ class call_intake {
   /// Whether there is memory and a slot for the call's next request.
   [[nodiscard]] bool may_take(const call& c) const;
   void wait(call& c);
-  void take_from(call_queue& waiting);
+  /// False: the queue is empty, or its first call must wait on.
+  [[nodiscard]] bool take_first(call_queue& waiting);
   /// False: the call was refused.
   [[nodiscard]] bool start(call& c);
   [[nodiscard]] std::optional<grpc_status> admit(call& c);
@@ -69,6 +70,7 @@ class call_intake {
   const call_context context_;
   call_queue renewals_;
   call_queue others_;
+  std::size_t renewals_in_turn_ = 0; ///< taken since the last call from `others_`
 };
 
 } // namespace quorumd::api::etcd

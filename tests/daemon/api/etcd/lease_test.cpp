@@ -279,6 +279,27 @@ TEST_CASE("lease: endless streams of renewals take turns, and let other calls pa
   for (const stream& s : streams) CHECK(answered(s) > 2 * backlog);
 }
 
+TEST_CASE("lease: waiting calls leave renewals their turns") {
+  constexpr int renewals = 60'000;
+  constexpr int calls = 200;
+  lease_rig l({.loops = 2});
+  REQUIRE(l.grant(1, 1000).ok());
+  pb::LeaseKeepAliveRequest renewal;
+  renewal.set_id(1);
+  const auto stream = l.keep_alive();
+  for (int i = 0; i < renewals; ++i) l.client.say(stream, renewal);
+  REQUIRE(l.client.turn(0ms)); // so the calls arrive after all renewals
+  for (int i = 0; i < calls; ++i)
+    l.client.begin("/etcdserverpb.Lease/LeaseLeases", grpc_client::framed(pb::LeaseLeasesRequest()));
+  pb::LeaseRevokeRequest revocation;
+  revocation.set_id(1);
+  const auto last = l.client.begin("/etcdserverpb.Lease/LeaseRevoke", grpc_client::framed(revocation));
+  int renewed = 0;
+  while (renewed < renewals && l.client.next<pb::LeaseKeepAliveResponse>(stream).ttl() > 0) ++renewed;
+  CHECK(renewed > 200 * calls);
+  CHECK(l.client.wait(last).ok());
+}
+
 TEST_CASE("lease: more leases than one reply of the leader has are all listed") {
   lease_rig s;
   constexpr int leases = 20'500;
