@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,20 @@ std::string lines_of(const std::vector<word>& words, std::ptrdiff_t from, std::p
 }
 
 } // namespace
+
+TEST_CASE("a start removes the unfinished snapshot for a witness that a crash has left") {
+  cluster c("witness-unfinished", {.nodes = 1});
+  c.start(0);
+  c.wait_healthy(0);
+  c.kill(0);
+  const fs::path folder = fs::path(c.data(0)) / "snapshots/witness";
+  fs::create_directories(folder);
+  std::ofstream(folder / "0000000000000001-0000000000000029-0000000000000002.tmp") << "a part";
+  REQUIRE_FALSE(fs::is_empty(folder));
+  c.start(0);
+  c.wait_healthy(0);
+  CHECK(fs::is_empty(folder));
+}
 
 TEST_CASE("two members with data and a witness survive the loss of any one") {
   cluster c("witness", {.nodes = 2, .spares = 1});

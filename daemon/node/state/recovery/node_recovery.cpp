@@ -6,6 +6,7 @@
 #include "daemon/node/common/members/beginning.hpp"
 #include "daemon/node/state/recovery/repair_sources.hpp"
 #include "daemon/node/state/snapshots/state_builder.hpp"
+#include "daemon/node/state/snapshots/witness.hpp"
 
 #include <algorithm>
 #include <future>
@@ -283,7 +284,8 @@ node_recovery::start node_recovery::recover_data(const recovery_progress& progre
 storage::result<std::vector<storage::group_snapshot>>
 node_recovery::recover_snapshots(const storage::recovery_progress& progress) {
   const std::string place = out_.directory->snapshot_directory();
-  if (auto cleaned = storage::remove_unfinished_snapshots(seams_.files, place); !cleaned) return cleaned.error();
+  for (const std::string& each : {place, witness_directory(place)})
+    if (auto cleaned = storage::remove_unfinished_snapshots(seams_.files, each); !cleaned) return cleaned.error();
   auto groups = storage::snapshot_groups(seams_.files, place);
   if (!groups) return groups.error();
   damaged_snapshots_.clear();

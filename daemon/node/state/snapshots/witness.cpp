@@ -5,11 +5,10 @@
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
 namespace quorumd::node {
-namespace {
 
-constexpr const char* folder = "witness";
-
-} // namespace
+std::string witness_directory(const std::string& snapshot_directory) {
+  return storage::join(snapshot_directory, "witness");
+}
 
 std::unique_ptr<kv::store> empty_store(log_index applied) {
   kv::store fresh(kv::options{});
@@ -28,7 +27,7 @@ storage::result<std::unique_ptr<storage::snapshot_reader>> open_for_witness(cons
   if (auto read = members.read_on(**newest, 1); !read) return read.error();
   applier::state state{.store = empty_store((*newest)->info().mark.index), .members = members.members()};
 
-  const std::string directory = storage::join(place.directory, folder);
+  const std::string directory = witness_directory(place.directory);
   if (auto made = place.files.make_directory(directory); !made) return made.error();
   auto written = write_state(place.files, directory, (*newest)->info(), state, {});
   if (!written) return written.error();
