@@ -33,9 +33,12 @@ bool admission_control::has_reply_memory() const {
          (!session_.guest.is_guest() || available_in(budget_.shared.reply_bytes) != 0);
 }
 
-bool admission_control::has_memory() const {
-  if (!has_renewal_slot(1) && budget_.shared.requests.available(quarters_for_users() + 1) == 0) return false;
+bool admission_control::has_bytes() const {
   return is_within_share(budget_.request_bytes, budget_.shared.request_bytes) && has_reply_memory();
+}
+
+bool admission_control::has_memory() const {
+  return (has_renewal_slot(1) || budget_.shared.requests.available(quarters_for_users() + 1) != 0) && has_bytes();
 }
 
 /// Each connection has one.

@@ -56,7 +56,9 @@ class admission_control {
       , outbox_(outbox) {}
 
   // --- backpressure ---
-  /// False: the client's requests or replies take its whole share, or its next renewal could be refused.
+  /// False: the client's requests or replies take its whole share.
+  [[nodiscard]] bool has_bytes() const;
+  /// The same for a request that may be a renewal. It is also false if a renewal could be refused.
   [[nodiscard]] bool has_memory() const;
   /// An eighth of the connection's slots stays for further steps of calls that need several.
   [[nodiscard]] bool has_slot() const {

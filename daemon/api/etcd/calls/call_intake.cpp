@@ -11,8 +11,10 @@
 namespace quorumd::api::etcd {
 namespace {
 
-/// So many renewals go before each other call that waits. They are small, and a late one can cost a lease.
-constexpr std::size_t renewals_in_turn_max = 256;
+/// Renewals get this many more in each turn, because a late one can cost a lease.
+constexpr std::size_t extra_renewals = 256;
+/// About the memory of a renewal in flight.
+constexpr std::size_t bytes_of_renewal = 256;
 
 grpc_status compressed_message() {
   return {grpc_code::internal, "grpc: compressed flag set with identity or empty encoding"};
@@ -61,11 +63,9 @@ std::vector<std::int32_t> call_intake::late(coro::time_point now, coro::duration
 bool call_intake::may_take(const call& c) const {
   const admission_control& admission = service_.admission();
   if (admission.awaits_authorization()) return false;
-  if (renews(c.head.what)) {
-    if (admission.may_renew()) return true;
-    if (!others_.empty() && renewals_in_turn_ >= renewals_in_turn_max) return false;
-  }
-  return admission.has_memory() && admission.has_slot();
+  if (!renews(c.head.what)) return admission.has_bytes() && admission.has_slot();
+  const bool has_turn = others_.empty() || renewals_due_ != 0;
+  return admission.may_renew() || (has_turn && admission.has_memory() && admission.has_slot());
 }
 
 void call_intake::wait(call& c) {
@@ -73,10 +73,7 @@ void call_intake::wait(call& c) {
 }
 
 void call_intake::take_waiting() {
-  for (;;) {
-    if (take_first(renewals_)) continue;
-    if (!take_first(others_)) break;
-    renewals_in_turn_ = 0;
+  while (take_first(renewals_) || take_first(others_)) {
   }
   end_of_read();
 }
@@ -88,6 +85,7 @@ bool call_intake::take_first(call_queue& waiting) {
   waiting.pop_front();
   if (c == nullptr) return true;
   c->queued = false;
+  if (!renews(c->head.what)) renewals_due_ = c->body.size() / bytes_of_renewal + extra_renewals;
   if (is_client_streaming(c->head.what))
     take_stream(*c, true);
   else
@@ -176,7 +174,7 @@ void call_intake::take_stream(call& c, bool in_turn) {
     }
     const std::string_view message = rest.substr(prefix_bytes, message_length(rest));
     output_.count_received(c);
-    if (renews(c.head.what)) ++renewals_in_turn_;
+    if (renews(c.head.what) && renewals_due_ != 0 && !service_.admission().may_renew()) --renewals_due_;
     c.handler->take_message(message);
     rest.remove_prefix(prefix_bytes + message.size());
   }

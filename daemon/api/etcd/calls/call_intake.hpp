@@ -19,7 +19,8 @@ namespace quorumd::api::etcd {
 
 /// Cuts the bytes of calls into messages, and passes each to its service (services.hpp). While the client's budget
 /// allows no more requests, calls wait here in their order. Streams of renewals have a budget and a queue of their own.
-/// At the budget of other calls, the two queues take turns, so neither starves. Belongs to the connection's loop.
+/// They share the budget of other calls in turns of equal memory, so neither side starves. Belongs to the connection's
+/// loop.
 class call_intake {
  public:
   call_intake(service& s, call_table& calls, call_output& output, event_encoder& events)
@@ -70,7 +71,7 @@ class call_intake {
   const call_context context_;
   call_queue renewals_;
   call_queue others_;
-  std::size_t renewals_in_turn_ = 0; ///< taken since the last call from `others_`
+  std::size_t renewals_due_ = 0; ///< so many may take the common budget before the next call of `others_`
 };
 
 } // namespace quorumd::api::etcd

@@ -72,7 +72,7 @@ void plain_streams::closed(std::int32_t id) {
 }
 
 void plain_streams::serve_waiting() {
-  while (!waiting_.empty() && service_.admission().has_memory() && service_.admission().has_slot()) {
+  while (!waiting_.empty() && service_.admission().has_bytes() && service_.admission().has_slot()) {
     const std::int32_t id = waiting_.extract(waiting_.begin()).value();
     const routed_request asked = streams_.at(id).asked; // the response may close the stream
     routes_.serve(id, asked);

@@ -256,6 +256,17 @@ TEST_CASE("lease: endless streams of renewals take turns, and let other calls pa
   constexpr std::size_t backlog = 10'000; // far more than may be in flight
   lease_rig l({.loops = 2, .clients = {.inflight_max = 20}});
   REQUIRE(l.grant(1, 1000).ok());
+  std::uint64_t puts = 0;
+  SUBCASE("alone") {}
+  SUBCASE("while waiting puts take most slots") {
+    puts = 16;
+  }
+  l.rig.hold_disk();
+  wire::byte_buffer out;
+  for (std::uint64_t i = 1; i <= puts; ++i) put(out, i, "k", std::string(10'000, 'v'));
+  raw_connection other(at(l.rig));
+  REQUIRE(other.send(out));
+  REQUIRE(comes_true([&] { return l.rig.held_bytes() >= puts * 10'000; }));
   pb::LeaseKeepAliveRequest renewal;
   renewal.set_id(1);
   const std::size_t answer_bytes = grpc_client::framed(l.renew(l.keep_alive(), 1)).size();
@@ -277,6 +288,7 @@ TEST_CASE("lease: endless streams of renewals take turns, and let other calls pa
   renew_until(10 * backlog);
   CHECK(l.client.so_far(list).ok());
   for (const stream& s : streams) CHECK(answered(s) > 2 * backlog);
+  l.rig.release_disk();
 }
 
 TEST_CASE("lease: waiting calls leave renewals their turns") {
