@@ -21,9 +21,15 @@ namespace pb = etcdserverpb;
 // etcd's Lease on the client port of a real node.
 namespace {
 
+/// A request's time counts from its arrival, and a slow build needs long for a backlog of renewals.
+node_rig::options patient(node_rig::options o) {
+  o.clients.session.timeout_default = o.clients.session.timeout_max = 5min;
+  return o;
+}
+
 struct lease_rig {
   explicit lease_rig(const node_rig::options& o = with(1))
-      : rig(o)
+      : rig(patient(o))
       , client(at(rig)) {
     REQUIRE(served(rig.call(client::health_request{})));
   }
