@@ -10,7 +10,8 @@ case $system in
 esac
 
 packages=(lld-22 ninja-build ccache "libboost$boost-dev"
-  "libboost-json$boost-dev" "libboost-program-options$boost-dev" capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev
+  "libboost-json$boost-dev" "libboost-program-options$boost-dev" "libboost-url$boost-dev"
+  capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev
   libfmt-dev doctest-dev libabsl-dev libxxhash-dev libzstd-dev liblz4-dev libnghttp2-dev libssl-dev libsodium-dev libprotobuf-dev
   protobuf-compiler libcrypt-dev zlib1g-dev libgoogle-perftools-dev google-perftools etcd-client tzdata iproute2
   e2fsprogs pkgconf dpkg-dev libflatbuffers-dev flatbuffers-compiler libminizip-dev libexpat1-dev python3)
