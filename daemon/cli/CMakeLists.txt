@@ -23,7 +23,7 @@ quorumd_library(cli
   HOT ${hot}
   USES quorumd_health quorumd_phrases quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_hotstuff quorumd_mirror
-       quorumd_link_marks quorumd_telemetry quorumd_server quorumd_version Boost::json Boost::program_options
+       quorumd_marks quorumd_telemetry quorumd_server quorumd_version Boost::json Boost::program_options
        absl::strings absl::time quorumd_node_state quorumd_protocol quorumd_ledger quorumd_archive
        quorumd_guard quorumd_receipt quorumd_standby quorumd_takeover quorumd_undo)
 target_link_libraries(quorumd_cli PRIVATE resolv quorumd_etcd_messages fmt::fmt-header-only)

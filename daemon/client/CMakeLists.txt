@@ -5,7 +5,6 @@ quorumd_library(client
           restore_detector.cpp
   USES quorumd_coro quorumd_kv quorumd_kv_codec quorumd_protocol quorumd_receipt quorumd_types quorumd_wire)
 add_subdirectory(library)
-if(PROJECT_IS_TOP_LEVEL) # only the program has them
+if(PROJECT_IS_TOP_LEVEL) # only the program has it
   add_subdirectory(guard)
-  add_subdirectory(undo)
 endif()

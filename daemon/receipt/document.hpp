@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/hotstuff/ledger/lineage.hpp"
+#include "daemon/ledger/lineage.hpp"
 
 #include <cstdint>
 #include <span>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/config.hpp"
-#include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/ledger/charter.hpp"
 
 #include <span>
 #include <string>

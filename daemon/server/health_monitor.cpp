@@ -1,7 +1,7 @@
 #include "daemon/server/health_monitor.hpp"
 
 #include "daemon/health/assessment.hpp"
-#include "daemon/replication/link/marks/link_conditions.hpp"
+#include "daemon/marks/link_conditions.hpp"
 #include "daemon/telemetry/logging.hpp"
 
 #include <chrono>

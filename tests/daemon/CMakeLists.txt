@@ -1,6 +1,7 @@
 # The targets of this folder.
 add_subdirectory(kv)
 add_subdirectory(client)
+add_subdirectory(ledger)
 add_subdirectory(receipt)
 add_subdirectory(health)
 add_subdirectory(replication)

@@ -2,7 +2,7 @@
 // every decoded message.
 #include "consensus/hotstuff/codec.hpp"
 #include "consensus/types/invariant.hpp"
-#include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/ledger/charter.hpp"
 #include "daemon/node/hotstuff/side_messages.hpp"
 #include "tests/fuzz/hotstuff_steps.hpp"
 #include "tests/fuzz/input.hpp"

@@ -2,7 +2,7 @@
 
 #include "consensus/storage/reserve.hpp"
 #include "consensus/types/invariant.hpp"
-#include "daemon/replication/link/marks/copy_report.hpp"
+#include "daemon/marks/copy_report.hpp"
 #include "tests/mutants/planted.hpp"
 #include "tests/sim/early_rights.hpp"
 

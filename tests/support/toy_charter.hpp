@@ -2,8 +2,8 @@
 
 #include "consensus/hotstuff/codec.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/node/hotstuff/ledger/batch_body.hpp"
-#include "daemon/node/hotstuff/ledger/book.hpp"
+#include "daemon/ledger/batch_body.hpp"
+#include "daemon/ledger/book.hpp"
 #include "tests/support/toy_crypto.hpp"
 
 #include <cstddef>

@@ -3,7 +3,7 @@
 #include "daemon/api/native/site_reports.hpp"
 #include "daemon/api/session/cluster_admin.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/replication/link/marks/copy_report.hpp"
+#include "daemon/marks/copy_report.hpp"
 #include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
 

@@ -2,8 +2,8 @@
 
 #include "daemon/api/session/cluster_admin.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/node/hotstuff/ledger/charter.hpp"
-#include "daemon/replication/link/marks/fleet.hpp"
+#include "daemon/ledger/charter.hpp"
+#include "daemon/marks/fleet.hpp"
 
 #include <algorithm>
 #include <span>

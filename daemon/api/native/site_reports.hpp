@@ -1,8 +1,8 @@
 #pragma once
 
+#include "daemon/marks/mark.hpp"
 #include "daemon/node/keyspace/keyspace.hpp"
 #include "daemon/protocol/links.hpp"
-#include "daemon/replication/link/marks/mark.hpp"
 
 namespace quorumd::api {
 

@@ -1,7 +1,7 @@
 #include "daemon/api/session/reply_outbox.hpp"
 
+#include "daemon/marks/copy_report.hpp"
 #include "daemon/node/keyspace/keyspace.hpp"
-#include "daemon/replication/link/marks/copy_report.hpp"
 
 #include <utility>
 

@@ -7,7 +7,7 @@
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/views/hotstuff_status.hpp"
 #include "daemon/health/rows.hpp"
-#include "daemon/node/hotstuff/ledger/succession.hpp"
+#include "daemon/ledger/succession.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/charter_file.hpp"

@@ -5,7 +5,7 @@
 #include "coro/certificate.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
-#include "daemon/node/hotstuff/ledger/succession.hpp"
+#include "daemon/ledger/succession.hpp"
 #include "daemon/server/charter_file.hpp"
 #include "wire/tls/network.hpp"
 

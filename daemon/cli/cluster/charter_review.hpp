@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/framework/access/command_context.hpp"
-#include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/ledger/charter.hpp"
 
 #include <string>
 #include <vector>

@@ -10,11 +10,11 @@
 #include "daemon/cli/framework/terminal/progress_bar.hpp"
 #include "daemon/cli/framework/terminal/time_text.hpp"
 #include "daemon/client/key_versions.hpp"
-#include "daemon/client/undo/undo_goal.hpp"
-#include "daemon/client/undo/undo_preview.hpp"
-#include "daemon/client/undo/undo_writer.hpp"
 #include "daemon/node/state/recovery/saved_keyspace.hpp"
 #include "daemon/server/options.hpp"
+#include "daemon/undo/undo_goal.hpp"
+#include "daemon/undo/undo_preview.hpp"
+#include "daemon/undo/undo_writer.hpp"
 
 #include <fmt/format.h>
 #include <sys/stat.h>

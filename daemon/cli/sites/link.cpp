@@ -9,7 +9,7 @@
 #include "daemon/cli/sites/site_accounts.hpp"
 #include "daemon/kv/copies.hpp"
 #include "daemon/kv/copy_limits.hpp"
-#include "daemon/replication/link/marks/mark.hpp"
+#include "daemon/marks/mark.hpp"
 
 #include <algorithm>
 #include <filesystem>

@@ -4,8 +4,8 @@
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/cli/sites/site_accounts.hpp"
-#include "daemon/node/hotstuff/ledger/charter.hpp"
-#include "daemon/replication/link/marks/mark.hpp"
+#include "daemon/ledger/charter.hpp"
+#include "daemon/marks/mark.hpp"
 
 #include <algorithm>
 #include <cstdint>

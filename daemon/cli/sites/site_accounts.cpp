@@ -6,8 +6,8 @@
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/kv/copies.hpp"
-#include "daemon/replication/link/marks/fleet.hpp"
-#include "daemon/replication/link/marks/mark.hpp"
+#include "daemon/marks/fleet.hpp"
+#include "daemon/marks/mark.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -2,7 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/node/hotstuff/ledger/batch_body.hpp"
+#include "daemon/ledger/batch_body.hpp"
 
 #include <algorithm>
 #include <array>

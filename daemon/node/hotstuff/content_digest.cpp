@@ -1,6 +1,6 @@
 #include "daemon/node/hotstuff/content_digest.hpp"
 
-#include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/ledger/charter.hpp"
 #include "daemon/node/hotstuff/section_values.hpp"
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 
 #include "consensus/hotstuff/codec.hpp"
 #include "consensus/types/invariant.hpp"
-#include "daemon/node/hotstuff/ledger/batch_body.hpp"
-#include "daemon/node/hotstuff/ledger/succession.hpp"
+#include "daemon/ledger/batch_body.hpp"
+#include "daemon/ledger/succession.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -3,7 +3,7 @@
 #include "config/phrases/phrases.hpp"
 #include "consensus/types/hex.hpp"
 #include "daemon/health/member_conditions.hpp"
-#include "daemon/node/hotstuff/ledger/succession.hpp"
+#include "daemon/ledger/succession.hpp"
 #include "daemon/node/hotstuff/own_quota.hpp"
 
 #include <algorithm>

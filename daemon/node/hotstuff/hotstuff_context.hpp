@@ -2,10 +2,10 @@
 
 #include "consensus/storage/wal.hpp"
 #include "coro/worker.hpp"
+#include "daemon/ledger/charter.hpp"
 #include "daemon/node/common/members/peer_registry.hpp"
 #include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/group/replica_health.hpp"
-#include "daemon/node/hotstuff/ledger/charter.hpp"
 #include "daemon/node/keyspace/state_machine.hpp"
 #include "daemon/node/state/snapshots/disposal.hpp"
 #include "daemon/node/state/snapshots/snapshot_place.hpp"

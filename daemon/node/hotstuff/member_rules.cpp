@@ -1,8 +1,8 @@
 #include "daemon/node/hotstuff/member_rules.hpp"
 
 #include "daemon/kv/quota.hpp"
+#include "daemon/ledger/batch_body.hpp"
 #include "daemon/node/common/requests/request.hpp"
-#include "daemon/node/hotstuff/ledger/batch_body.hpp"
 #include "daemon/node/keyspace/leases/lease_answers.hpp"
 
 #include <algorithm>

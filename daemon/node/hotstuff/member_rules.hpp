@@ -1,8 +1,8 @@
 #pragma once
 
-#include "daemon/node/hotstuff/ledger/book.hpp"
-#include "daemon/node/hotstuff/ledger/holdings.hpp"
-#include "daemon/node/hotstuff/ledger/usage.hpp"
+#include "daemon/ledger/book.hpp"
+#include "daemon/ledger/holdings.hpp"
+#include "daemon/ledger/usage.hpp"
 #include "daemon/node/state/applier.hpp"
 
 #include <cstddef>

@@ -3,8 +3,8 @@
 #include "consensus/types/invariant.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
+#include "daemon/ledger/batch_body.hpp"
 #include "daemon/node/common/requests/reply_estimate.hpp"
-#include "daemon/node/hotstuff/ledger/batch_body.hpp"
 #include "daemon/node/hotstuff/own_quota.hpp"
 
 #include <algorithm>

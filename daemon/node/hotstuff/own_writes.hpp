@@ -1,8 +1,8 @@
 #pragma once
 
+#include "daemon/ledger/annex.hpp"
 #include "daemon/node/common/requests/fair_queue.hpp"
 #include "daemon/node/hotstuff/hotstuff_context.hpp"
-#include "daemon/node/hotstuff/ledger/annex.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "daemon/node/hotstuff/receipt_signer.hpp"
 
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/node/hotstuff/ledger/batch_body.hpp"
+#include "daemon/ledger/batch_body.hpp"
 #include "daemon/node/hotstuff/peer_lanes.hpp"
 #include "daemon/receipt/statement.hpp"
 

@@ -1,9 +1,9 @@
 #pragma once
 
+#include "daemon/ledger/annex.hpp"
 #include "daemon/node/hotstuff/block_runner.hpp"
 #include "daemon/node/hotstuff/cluster_clock.hpp"
 #include "daemon/node/hotstuff/hotstuff_context.hpp"
-#include "daemon/node/hotstuff/ledger/annex.hpp"
 #include "daemon/node/hotstuff/side_messages.hpp"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "consensus/storage/file.hpp"
-#include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/ledger/charter.hpp"
 
 #include <optional>
 #include <string>

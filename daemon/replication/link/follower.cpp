@@ -1,6 +1,6 @@
 #include "daemon/replication/link/follower.hpp"
 
-#include "daemon/replication/link/marks/copy_report.hpp"
+#include "daemon/marks/copy_report.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "daemon/replication/link/lineage.hpp"
 
-#include "daemon/replication/link/marks/copy_report.hpp"
+#include "daemon/marks/copy_report.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -1,8 +1,8 @@
 #include "daemon/replication/link/links.hpp"
 
+#include "daemon/marks/copy_report.hpp"
+#include "daemon/marks/fleet.hpp"
 #include "daemon/replication/link/follower.hpp"
-#include "daemon/replication/link/marks/copy_report.hpp"
-#include "daemon/replication/link/marks/fleet.hpp"
 
 #include <algorithm>
 

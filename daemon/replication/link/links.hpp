@@ -3,7 +3,7 @@
 #include "coro/event.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/kv/store.hpp"
-#include "daemon/replication/link/marks/mark.hpp"
+#include "daemon/marks/mark.hpp"
 #include "daemon/replication/link/options.hpp"
 #include "daemon/replication/link/reporter.hpp"
 #include "daemon/replication/link/survey.hpp"

@@ -1,6 +1,6 @@
 #include "daemon/replication/link/mode_key.hpp"
 
-#include "daemon/replication/link/marks/mark.hpp"
+#include "daemon/marks/mark.hpp"
 
 namespace quorumd::link {
 

@@ -1,9 +1,9 @@
 #pragma once
 
+#include "daemon/marks/mark.hpp"
 #include "daemon/replication/delta.hpp"
 #include "daemon/replication/link/cluster_end.hpp"
 #include "daemon/replication/link/home_calendar.hpp"
-#include "daemon/replication/link/marks/mark.hpp"
 
 #include <optional>
 #include <string>

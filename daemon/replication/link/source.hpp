@@ -1,7 +1,7 @@
 #pragma once
 
+#include "daemon/marks/mark.hpp"
 #include "daemon/replication/link/cluster_end.hpp"
-#include "daemon/replication/link/marks/mark.hpp"
 
 #include <cstdint>
 #include <optional>

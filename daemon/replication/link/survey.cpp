@@ -1,6 +1,6 @@
 #include "daemon/replication/link/survey.hpp"
 
-#include "daemon/replication/link/marks/mark.hpp"
+#include "daemon/marks/mark.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "consensus/storage/posix_files.hpp"
-#include "daemon/client/undo/undo_goal.hpp"
-#include "daemon/client/undo/undo_preview.hpp"
-#include "daemon/client/undo/undo_writer.hpp"
+#include "daemon/undo/undo_goal.hpp"
+#include "daemon/undo/undo_preview.hpp"
+#include "daemon/undo/undo_writer.hpp"
 #include "tests/consensus/storage/temporary_directory.hpp"
 #include "tests/daemon/client/beside_node.hpp"
 

@@ -1,7 +1,7 @@
 #include "daemon/health/assessment.hpp"
 #include "daemon/health/standby_conditions.hpp"
+#include "daemon/marks/link_conditions.hpp"
 #include "daemon/node/keyspace/upkeep/feature_reports.hpp"
-#include "daemon/replication/link/marks/link_conditions.hpp"
 #include "tests/daemon/health/sound_cluster.hpp"
 
 #include <doctest/doctest.h>

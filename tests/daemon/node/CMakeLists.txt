@@ -26,4 +26,3 @@ quorumd_test(node
 set_source_files_properties(state/recovery/directory_upgrade_test.cpp PROPERTIES
   COMPILE_DEFINITIONS "QUORUMD_FIXTURES=\"${PROJECT_SOURCE_DIR}/tests/cluster/fixtures\"")
 quorumd_test(node/hotstuff SOURCES hotstuff/chain_log_test.cpp hotstuff/cluster_clock_test.cpp hotstuff/content_digest_test.cpp hotstuff/digest_verifier_test.cpp hotstuff/health_test.cpp hotstuff/levels_test.cpp hotstuff/member_key_test.cpp hotstuff/member_rules_test.cpp hotstuff/report_board_test.cpp USES quorumd_node_hotstuff quorumd_chartered_store quorumd_memory_files)
-add_subdirectory(hotstuff/ledger)

@@ -1,4 +1,4 @@
-#include "daemon/replication/link/marks/fleet.hpp"
+#include "daemon/marks/fleet.hpp"
 
 #include "daemon/kv/copy_limits.hpp"
 

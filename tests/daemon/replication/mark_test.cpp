@@ -1,4 +1,4 @@
-#include "daemon/replication/link/marks/copy_report.hpp"
+#include "daemon/marks/copy_report.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 #include "tests/sim/hotstuff/false_batches.hpp"
 
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/node/hotstuff/ledger/batch_body.hpp"
+#include "daemon/ledger/batch_body.hpp"
 
 namespace quorumd::sim {
 namespace {

@@ -1,6 +1,6 @@
 #include "tests/sim/hotstuff/hotstuff_plan.hpp"
 
-#include "daemon/node/hotstuff/ledger/succession.hpp"
+#include "daemon/ledger/succession.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
 #include "tests/support/toy_crypto.hpp"
 

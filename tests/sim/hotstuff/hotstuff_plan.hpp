@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/hotstuff/ledger/charter.hpp"
+#include "daemon/ledger/charter.hpp"
 #include "tests/sim/sim_network.hpp"
 
 #include <memory>

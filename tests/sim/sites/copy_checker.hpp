@@ -2,7 +2,7 @@
 
 #include "coro/clock.hpp"
 #include "daemon/kv/store.hpp"
-#include "daemon/replication/link/marks/mark.hpp"
+#include "daemon/marks/mark.hpp"
 
 #include <cstddef>
 #include <cstdint>

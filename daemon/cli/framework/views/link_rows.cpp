@@ -3,7 +3,7 @@
 #include "coro/utc.hpp"
 #include "daemon/cli/framework/access/command_context.hpp"
 #include "daemon/cli/framework/terminal/json_output.hpp"
-#include "daemon/replication/link/marks/copy_report.hpp"
+#include "daemon/marks/copy_report.hpp"
 
 #include <optional>
 #include <vector>

@@ -1,5 +1,5 @@
 // Members of different versions execute the same blocks. If a figure here changes, they would disagree: keep the
-// figure, and give the new rule a new level of the charter (daemon/node/hotstuff/ledger/charter.hpp).
+// figure, and give the new rule a new level of the charter (daemon/ledger/charter.hpp).
 #include "tests/support/chartered_store.hpp"
 #include "tests/support/toy_charter.hpp"
 
