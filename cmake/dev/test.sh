@@ -241,8 +241,6 @@ cmd_upgrade() {
     build/release/tests/cluster/test_cluster --source-file='*upgrade_test*'
     git merge-base --is-ancestor 411709e7bbde "$commit" || continue # 0.5.0 has keyspaces, sites and HotStuff
     /usr/bin/python3 -W ignore -B tests/clients/upgrade_test.py
-    [[ $("$QUORUMD_OLD_PROGRAM" version) != "quorumd 0."[56].* ]] ||
-      /usr/bin/python3 -W ignore -B tests/clients/sites_limits_test.py -k earlier -k rolled_back
     /usr/bin/python3 -W ignore -B tests/clients/runbooks_test.py Upgrades
   done
 }

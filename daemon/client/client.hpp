@@ -69,8 +69,7 @@ struct client_answer {
 /// Why the endpoints of a round gave no connection.
 struct dial_failures {
   bool log_in_failed = false;
-  bool knows_no_keyspaces = false; ///< a server is too old for the client's keyspace
-  bool is_denied = false;          ///< an admin socket does not admit this user
+  bool is_denied = false; ///< an admin socket does not admit this user
   std::vector<boost::system::error_code> of_streams{};
 };
 
@@ -228,7 +227,7 @@ class client {
   coro::task<void> wait_for_connection(client_call* c);
   coro::task<void> back_off(unsigned attempt, coro::time_point deadline);
 
-  std::string take_refusal(std::uint64_t id, const client_error& e);
+  std::string note_error(std::uint64_t id, const client_error& e);
   std::string take_bytes();
   std::string take_frames();
   void take_reply(client_reply reply);

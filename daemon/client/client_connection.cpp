@@ -196,7 +196,7 @@ coro::task<std::string> client::await_hello() {
         causes_.log_in_failed = true;
         co_return "the log-in as '" + options_.user + "' failed: " + e->store.message();
       }
-      if (e != nullptr) co_return take_refusal(reply->id, *e);
+      if (e != nullptr) co_return note_error(reply->id, *e);
       const auto* hello = std::get_if<hello_reply>(&reply->body);
       if (hello == nullptr) co_return std::string("the server did not answer the hello");
       server_ = {std::string(hello->node_name), std::string(hello->cluster_name), hello->cluster, hello->boot,
@@ -211,12 +211,8 @@ coro::task<std::string> client::await_hello() {
   }
 }
 
-/// Returns why there is no connection. An error with id 0 concerns the connection itself.
-std::string client::take_refusal(std::uint64_t id, const client_error& e) {
-  if (id == 0 && e.code == request_errc::invalid && !greeting_for_keyspace(options_.keyspace).empty()) {
-    causes_.knows_no_keyspaces = true;
-    return "this server knows no keyspaces, so it cannot serve '" + options_.keyspace + "'. Upgrade it";
-  }
+/// Notes the error, and returns its text. An error with id 0 concerns the connection itself.
+std::string client::note_error(std::uint64_t id, const client_error& e) {
   if (id == 0 && e.code == request_errc::denied) causes_.is_denied = true;
   if (id == 0 && (e.code == request_errc::refused || e.code == request_errc::denied)) turned_away_ = e.code;
   return std::string(name_of(e.code)) + (e.text.empty() ? "" : ": ") + std::string(e.text);

@@ -5,8 +5,7 @@
 namespace quorumd::client {
 
 /// Reads a page of a key's versions up to `last`, or with 0 from the newest on. The answer is a kv::range_reply with
-/// `history`. An earlier server gives one version at a time, without times, and none from before the key's last
-/// deletion. Its page has revision 0.
+/// `history`.
 [[nodiscard]] coro::task<call_result> read_versions(context* s, std::string key, revision last, std::uint64_t limit,
                                                     bool stale);
 

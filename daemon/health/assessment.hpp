@@ -13,7 +13,8 @@ namespace quorumd::health {
 /// The conditions of a cluster, the most severe first, and each once. `asked` names the member that collected the
 /// rows, if that is known.
 [[nodiscard]] std::vector<condition> assess(status_rows rows, std::string_view asked = {});
-/// The conditions as the answering member has assessed them. Members up to 0.7.0 leave that to the caller.
+/// The conditions as the answering member has assessed them. A removed member has no row for them, so the
+/// caller assesses its rows.
 [[nodiscard]] std::vector<condition> conditions_in(status_rows rows, std::string_view asked = {});
 /// Hides what the caller may not see. The verdict is the same for every caller.
 void conceal(std::vector<condition>& all, audience caller);

@@ -3,7 +3,6 @@
 #include "config/phrases/phrases.hpp"
 #include "config/values.hpp"
 #include "daemon/kv/quota.hpp"
-#include "daemon/protocol/error_detail.hpp"
 
 #include <algorithm>
 #include <array>
@@ -179,7 +178,7 @@ std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, sta
   std::vector<condition> all;
   std::uint64_t reached = 0;
   for (const client::seat_row& s : h.seats) {
-    // A member of an earlier version judges no seats.
+    // A member's row may be newer than the state of its seat.
     const auto row = std::ranges::find(rows, s.id, &client::status_row::id);
     const bool has_row = row != rows.end() && row->error.empty();
     const client::voter_state state = h.epoch != 0 && has_row && !row->term ? client::voter_state::no_state : s.state;
@@ -190,13 +189,12 @@ std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, sta
   const bool is_outside = h.epoch == 0 || std::ranges::none_of(rows, [&](const auto& r) {
                             return r.hotstuff && std::ranges::count(h.seats, r.id, &client::seat_row::id) != 0;
                           });
-  const bool is_time_ahead = h.is_time_ahead || client::earlier_text::is_time_ahead(h.waits);
   if (!h.waits.empty())
     all.push_back({.code = name_of(is_outside ? code::not_serving : code::change_waits),
                    .how = is_outside ? stops : threatens,
-                   .title = is_outside      ? "This member serves no clients"
-                            : is_time_ahead ? "Leases do not expire"
-                                            : "A change waits",
+                   .title = is_outside        ? "This member serves no clients"
+                            : h.is_time_ahead ? "Leases do not expire"
+                                              : "A change waits",
                    .text = "Reason: " + escaped_text(h.waits) + ".",
                    .advice = "If this lasts, see docs/operating/hotstuff-recovery.md."});
   if (3 * reached <= 2 * h.total())

@@ -102,12 +102,8 @@ std::optional<condition> open_default(status_rows rows) {
     return !r.default_closure.empty() || (r.routes && r.routes->default_closed);
   };
   std::vector<std::string> open;
-  bool can_close = true; // an earlier version tells no routes, and cannot close `default`
-  for (const client::status_row& r : rows) {
-    if (!r.open || closes(r)) continue;
-    open.push_back(r.name);
-    can_close = can_close && r.routes;
-  }
+  for (const client::status_row& r : rows)
+    if (r.open && !closes(r)) open.push_back(r.name);
   if (open.empty()) return {};
   const bool others_close = std::ranges::any_of(rows, closes);
   return condition{.code = name_of(code::default_open),
@@ -115,8 +111,7 @@ std::optional<condition> open_default(status_rows rows) {
                    .text = "the keyspace 'default' is open to every client" +
                            (others_close ? " at " + listed(open) : std::string()) +
                            ", so tenants whose route is missing share its keys.",
-                   .advice =
-                       std::string(others_close && !can_close ? "Upgrade all members" : how_to_close_default) + "."};
+                   .advice = std::string(how_to_close_default) + "."};
 }
 
 } // namespace

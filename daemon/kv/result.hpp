@@ -166,9 +166,9 @@ struct range_reply {
   /// For range_kind::digest: a hash of the keys and values, without their revisions. It is the same in every version.
   std::uint32_t digest = 0;
   range_rest rest;
-  const range_request* asked = nullptr;           ///< the request, if there is a rest; a view, like the keys
-  std::optional<kv::ancestry> ancestry{};         ///< see range_request::trace. Earlier versions never answer it
-  std::shared_ptr<const history_facts> history{}; ///< for range_kind::versions
+  const range_request* asked = nullptr;                     ///< the request, if there is a rest; a view, like the keys
+  std::optional<kv::ancestry> ancestry{};                   ///< see range_request::trace
+  std::shared_ptr<const history_facts> history{};           ///< for range_kind::versions
   std::shared_ptr<const std::vector<folder_usage>> usage{}; ///< for range_kind::usage. A prefix may repeat
 };
 
@@ -200,7 +200,7 @@ struct grant_lease_reply {
 
 /// The leader's answer to a lease_question.
 struct lease_answer {
-  lease_id id;                    ///< in a list with `more`: the last lease that was looked at; 0 from earlier versions
+  lease_id id;                    ///< in a list with `more`: the last lease that was looked at
   std::int64_t ttl_s = 0;         ///< whole seconds left; -1: the lease does not exist
   std::int64_t granted_ttl_s = 0; ///< the time to live that was granted
   std::vector<std::string_view> keys;
@@ -208,9 +208,7 @@ struct lease_answer {
   bool more = false; ///< more keys or leases exist
 
   /// The id after which a list continues; 0: it does not.
-  [[nodiscard]] lease_id continues_after() const {
-    return !more ? lease_id() : id || leases.empty() ? id : leases.back();
-  }
+  [[nodiscard]] lease_id continues_after() const { return more ? id : lease_id(); }
 };
 
 /// The reply of commands that return nothing: close_session, revoke_lease, and those that only leaders propose.

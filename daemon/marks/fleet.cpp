@@ -143,12 +143,6 @@ bool has_report(const kv::store& s, std::string_view site) {
   return found && !found->kvs.empty();
 }
 
-bool has_stale_report(const kv::store& s, std::string_view site, const moment& now) {
-  const std::string key = report_key_of(site);
-  const auto found = s.range({.key = key, .range_end = {}});
-  return found && !found->kvs.empty() && is_stale(read_report(found->kvs.front().value, now));
-}
-
 void add_sites(client::links_reply& to, const kv::store& s, const moment& now) {
   const std::string end = kv::prefix_end(report_keys);
   kv::range_request all{.key = report_keys, .range_end = end};

@@ -21,8 +21,6 @@ inline constexpr std::string_view report_keys = "quorumd-link/report/";
 [[nodiscard]] std::string reporting_site(const kv::accounts& a, const kv::caller& by, std::string_view claimed);
 [[nodiscard]] std::string report_text(const client::site_row& site, const moment& received);
 [[nodiscard]] bool has_report(const kv::store& s, std::string_view site);
-/// Whether three reports are missing after the stored one.
-[[nodiscard]] bool has_stale_report(const kv::store& s, std::string_view site, const moment& now);
 /// Adds the sites that have a report or a role to the rows of the copies. Their ages include the time since the report.
 void add_sites(client::links_reply& to, const kv::store& s, const moment& now);
 

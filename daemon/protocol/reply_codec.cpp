@@ -35,7 +35,7 @@ client_error read_error(schema::Error::Reader from) {
   e.leader = text(from.getLeader());
   if (e.code == request_errc::store) e.store = read(from.getStore());
   const error_detail detail{from.getDetail()};
-  if (detail <= error_detail_last) e.detail = detail == error_detail::none ? earlier_text::detail_of(e.text) : detail;
+  if (detail <= error_detail_last) e.detail = detail;
   e.text.remove_suffix(std::min(advice_for(e.detail).size(), e.text.size()));
   return e;
 }

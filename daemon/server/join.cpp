@@ -115,14 +115,15 @@ coro::task<std::optional<wire::hello>> greet_as_newcomer(coro::loop* l, coro::ne
   limit.cancel();
   co_await limit.join();
   if (auto* answer = std::get_if<wire::hello>(&heard.first)) co_return std::move(*answer);
-  *why += (heard.error.empty() ? "it runs an older quorumd" : heard.error) +
+  *why += (heard.error.empty() ? "it did not answer with a hello" : heard.error) +
           ". Check that this is a peer address with the same use of TLS. quorumd cannot join members that run etcd";
   co_return std::nullopt;
 }
 
-coro::task<told> ask_at_client_ports(coro::loop* l, const newcomer* who, const join_seams* s,
-                                     client::client_options o) {
+coro::task<told> ask_at_client_port(coro::loop* l, const newcomer* who, const join_seams* s) {
   told t;
+  client::client_options o;
+  o.endpoints = {{.tcp = {who->member.host, who->member.port}, .socket_path = {}}};
   const auto c = std::make_unique<client::client>(*l, s->network, s->entropy, o);
   client::client_body body = client::join_request{.name = who->name, .address = who->addresses.front()};
   const coro::time_point deadline = l->now() + question_timeout;
@@ -162,11 +163,9 @@ void learn_members(const wire::hello& h, const newcomer& who, coro::scheme schem
   }
 }
 
-/// Asks one member after the other until the leader answers. Earlier versions admit only at their client ports.
+/// Asks one member after the other until the leader answers. With `cluster.join`, a client port has the last word.
 coro::task<told> ask(coro::loop* l, const newcomer* who, const join_seams* s) {
   told t;
-  client::client_options earlier;
-  if (!who->member.host.empty()) earlier.endpoints = {{.tcp = {who->member.host, who->member.port}, .socket_path = {}}};
   std::vector<coro::endpoint> peers = who->peers;
   for (std::size_t i = 0; i < peers.size(); ++i) {
     std::string why;
@@ -174,15 +173,11 @@ coro::task<told> ask(coro::loop* l, const newcomer* who, const join_seams* s) {
     const auto answer = co_await std::move(asking);
     if (answer && answer->admission.from_leader) co_return told_by_leader(*answer);
     t.why += (i == 0 ? "" : "; ") + why + (answer ? "it does not lead" : "");
-    if (!answer) continue;
-    learn_members(*answer, *who, peers[i].scheme, peers);
-    const auto for_clients = coro::parse_endpoint(answer->client_address);
-    if (answer->admission.refusal.empty() && for_clients)
-      earlier.endpoints.push_back({.tcp = *for_clients, .socket_path = {}});
+    if (answer) learn_members(*answer, *who, peers[i].scheme, peers);
   }
   if (!peers.empty()) t.why += ". If the cluster has lost its majority for good, see 'quorumd help recover'";
-  if (earlier.endpoints.empty()) co_return t;
-  auto asking = ask_at_client_ports(l, who, s, std::move(earlier));
+  if (who->member.host.empty()) co_return t;
+  auto asking = ask_at_client_port(l, who, s);
   co_return co_await std::move(asking);
 }
 

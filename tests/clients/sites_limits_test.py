@@ -1,6 +1,6 @@
 """Copies at their limits, sites of a HotStuff centre, backlogs, and the output of `link status` for scripts.
 
-QUORUMD_OLD_PROGRAM may name a build before 0.7.0, for the tests of mixed versions. SEED repeats a random search."""
+SEED repeats a random search."""
 
 import base64
 import concurrent.futures
@@ -9,28 +9,19 @@ import json
 import os
 import random
 import re
-import shutil
 import signal
 import ssl
 import unittest
-import unittest.mock
 from typing import Any
 
-from cluster import STEADY, GuardedCluster, eventually, freeze, need, only_if, run
+from cluster import STEADY, GuardedCluster, eventually, freeze, need, run
 from hotstuff_rig import Consortium
 from sites_fleet_test import QUICK, sites
-from sites_history_test import pass_and_compact
 from sites_rig import Single, converge, site_of
 
 need("curl")
-OLD = os.environ.pop("QUORUMD_OLD_PROGRAM", "")  # a daemon would refuse it as an unknown setting
-HAS_OLD = bool(OLD and re.match(r"quorumd 0\.[3-6]\.", run([OLD, "version"]).stdout))
 LIMIT = 600_000
 RECORD_OVERHEAD = 144
-
-
-def old_program() -> Any:
-    return unittest.mock.patch("sites_rig.QUORUMD", OLD)
 
 
 def rewrite(home: Single, prefix: str, size: int, draw: random.Random) -> None:
@@ -112,57 +103,6 @@ class Limits(unittest.TestCase):
         self.assertRegex(centre.cli("link", "status").stdout,
                          r"\APREFIX +HERE +OTHER +MODE +AGE +WHOLE +REVISION +BYTES\nsite/s1/( +\S+){7}\n\Z")
         self.assertRegex(centre.cli("link", "status", "--all").stdout, r"(?s)SIZE +LIMIT\n.*\nSITE .*\ns1 ")
-
-    @only_if(HAS_OLD)
-    def test_an_earlier_centre_gets_no_limit(self) -> None:
-        with old_program():
-            centre = self.use(Single("centre"))
-        refused = centre.cli("link", "limit", "site/s1/", "1MiB", check=False)
-        self.assertEqual((refused.returncode, centre.keys("quorumd-link/")), (2, ""))
-        self.assertIn("before 0.7.0", refused.stderr)
-
-    def roll_back(self, site: Single, at_centre: Any) -> None:
-        eventually(lambda: sites(at_centre)["s1"]["mode"] == "good")
-        site.stop()
-        eventually(lambda: sites(at_centre)["s1"]["mode"] == "cut off")
-        with old_program():
-            site.start()
-        eventually(lambda: sites(at_centre)["s1"]["mode"] == "unknown")
-        with site.stopped():
-            pass
-        eventually(lambda: sites(at_centre)["s1"]["mode"] == "good")
-
-    @only_if(HAS_OLD)
-    def test_a_site_that_is_rolled_back_is_not_cut_off(self) -> None:
-        centre = self.use(Single("centre"))
-        self.roll_back(self.use(site_of(centre, **QUICK)), centre.cli)
-
-    @only_if(HAS_OLD)
-    def test_a_reading_site_that_is_rolled_back_is_not_cut_off(self) -> None:
-        centre = self.use(GuardedCluster("centre", settings=STEADY))
-        centre.admin("link", "allow", "s1", "--reads", "config/", "--dir", centre.folder)
-        self.roll_back(self.use(Single("s1", link_endpoints=centre.endpoints(), link_reads="config/", link_ca=centre.ca,
-                                       link_cert=centre.file("s1.crt"), link_key=centre.file("s1.key"), **QUICK)), centre.admin)
-
-    @only_if(HAS_OLD)
-    def test_a_centre_that_was_rolled_back_with_its_disk_deletes_no_key(self) -> None:
-        with old_program():
-            centre = self.use(Single("centre"))
-        site = self.use(site_of(centre, **QUICK))
-        converge(centre, site, "config/")
-        with centre.stopped():
-            shutil.copytree(centre.data, centre.folder / "old")
-        centre.cli("put", "config/b", "the only copy")
-        converge(centre, site, "config/")
-        with site.stopped():
-            with old_program(), centre.stopped():
-                shutil.rmtree(centre.data)
-                (centre.folder / "old").rename(centre.data)
-            pass_and_compact(centre)
-            centre.stop()
-            centre.start()
-        eventually(lambda: "link accept" in site.link("config/")["note"], 20)
-        self.assertEqual(site.cli("get", "config/b").stdout, "the only copy\n")
 
 
 MARK = "quorumd-link/mark/s/"

@@ -249,12 +249,4 @@ void admin_requests::take(const request_head& h, client::request_body body) {
   std::visit(take_one, body);
 }
 
-void admin_requests::meet_old_link(const node::credentials_ref& by) {
-  if (!by || service_.loop().now() < ignores_old_link_until_) return;
-  ignores_old_link_until_ = service_.loop().now() + std::chrono::seconds(5);
-  const link::moment now = link::moment_of(service_.loop().timers().the_clock(), service_.node().self().boot);
-  service_.node().call(
-      [by, until = ignores_old_link_until_, now](node::keyspace& space) { drop_stale_report(space, by, until, now); });
-}
-
 } // namespace quorumd::api

@@ -34,8 +34,6 @@ class admin_requests {
 
   /// The body must be a client::admin_request.
   void take(const request_head& h, client::request_body body);
-  /// The client is a link of a version before 0.7.0.
-  void meet_old_link(const node::credentials_ref& by);
 
  private:
   template <client::admin_request Request>
@@ -45,7 +43,6 @@ class admin_requests {
   direct_replies& replies_;
   invitations& invited_;
   const client_survey& survey_;
-  coro::time_point ignores_old_link_until_;
 };
 
 } // namespace quorumd::api

@@ -179,10 +179,7 @@ void native_session::dispatch(client::client_request& r) {
   s.rights().meet(by_);
   const overloaded route{
       [&](const kv::command& c) { s.write(r.id, native_plain_slot, until, by_, c, r.call); },
-      [&](const client::range_read& read) {
-        if (read.request.kind == kv::range_kind::changes && !read.request.trace) admin_.meet_old_link(by_);
-        s.range(r.id, native_plain_slot, until, by_, read);
-      },
+      [&](const client::range_read& read) { s.range(r.id, native_plain_slot, until, by_, read); },
       [&](const client::password_request& p) { s.password(r.id, native_plain_slot, until, by_, owned(p)); },
       [&](const client::health_request&) { s.check_health(r.id, native_health_slot, until, by_); },
       [&](const client::watch_request& w) { watches_.take(r.id, by_, w); },

@@ -67,12 +67,4 @@ bool take_site_report(node::keyspace& space, const node::reply_to& to, const nod
   return true;
 }
 
-void drop_stale_report(node::keyspace& space, const node::credentials_ref& by, coro::time_point deadline,
-                       const link::moment& now) {
-  const std::string site = link::reporting_site(space.store().accounts(), node::caller_of(by), "");
-  if (site.empty() || space.id() || !link::has_stale_report(space.store(), site, agreed_moment(space, now))) return;
-  const std::string key = link::report_key_of(site);
-  write_as_member(space, {}, deadline, kv::delete_range{.key = key, .range_end = {}}, false);
-}
-
 } // namespace quorumd::api

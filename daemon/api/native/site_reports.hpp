@@ -10,9 +10,5 @@ namespace quorumd::api {
 /// `to` gets the answer of that write. False: the caller is no site, and has no answer. On the group's loop.
 [[nodiscard]] bool take_site_report(node::keyspace& space, const node::reply_to& to, const node::credentials_ref& by,
                                     coro::time_point deadline, client::site_row site, const link::moment& now);
-/// The caller runs a link of a version without reports. If it is a site that was rolled back, its last report would say
-/// for ever that it is cut off. On the group's loop.
-void drop_stale_report(node::keyspace& space, const node::credentials_ref& by, coro::time_point deadline,
-                       const link::moment& now);
 
 } // namespace quorumd::api

@@ -22,7 +22,7 @@ void move_replies(wire::byte_buffer& from, wire::byte_buffer& to) {
 template <class Reply>
 void reply_outbox::encode_or_drop(const node::reply_to& to, const Reply& r) {
   if (gone_) return session_.node.the_keyspace().answer_ended(node::answer_id::of(to));
-  // As text, because the error names the home, and earlier clients do not know these codes.
+  // As text, because the error names the home.
   if (!r && r.error().code() >= kv::errc::is_copy) [[unlikely]]
     return encoder_->encode(staged_, to, node::request_errc::refused,
                             link::explain(r.error(), session_.node.the_keyspace().store()), {});
@@ -51,7 +51,7 @@ void reply_outbox::ranged(const node::reply_to& to, const kv::result<kv::range_r
 
 void reply_outbox::failed(const node::reply_to& to, node::request_errc why, std::string_view detail) {
   const std::string_view text = detail.empty() ? node::describe(why) : detail;
-  if (client::earlier_text::is_dropped_reply(why, detail)) ++staged_batch_.dropped; // here or by the leader
+  if (client::is_dropped_reply(why, detail)) ++staged_batch_.dropped; // here or by the leader
   const bool elsewhere = why == node::request_errc::not_leader;
   const std::string_view leader =
       elsewhere ? session_.node.the_keyspace().cluster().leader_address() : std::string_view();

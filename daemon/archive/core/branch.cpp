@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t idle_head_ms = 60'000; ///< an idle archive renews its head so often
 
-/// HotStuff's index also grows by commands that change nothing. Earlier members send their hash as the term.
+/// HotStuff's index also grows by commands that change nothing.
 bool is_same_state(const client::log_position& a, const client::log_position& b) {
   return a.term == b.term && a.fingerprint == b.fingerprint;
 }

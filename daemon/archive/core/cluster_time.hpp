@@ -19,7 +19,7 @@ class cluster_time {
       : settling_time_(settling_time) {}
 
   void take(const client::log_reply& r) {
-    latest_ms_ = std::max(r.latest_ms, r.unix_ms); // earlier members send no latest_ms
+    latest_ms_ = std::max(r.latest_ms, r.unix_ms);
     is_known_ = r.unix_ms != 0;
     if (started_ms_ == 0) started_ms_ = latest_ms_;
   }

@@ -166,8 +166,7 @@ coro::task<std::string> ask_for_objection(command_context* s, ledger::charter ne
   const std::string why = answer.error().message();
   if (const std::size_t at = why.find(ledger::dry_run_objection); at != std::string::npos)
     co_return why.substr(at + ledger::dry_run_objection.size());
-  const std::string unchecked =
-      "the member has not checked the charter. That needs its admin socket, and version 0.7.0 or later";
+  const std::string unchecked = "the member has not checked the charter. That needs its admin socket";
   if (raises_level) co_return unchecked + " (" + why + ")";
   remark(unchecked);
   co_return std::string();

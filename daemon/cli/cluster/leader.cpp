@@ -37,7 +37,7 @@ coro::task<int> ask(command_context* s, client::client_body first) {
   }
 }
 
-/// A group stays behind if its leader runs an earlier version, or if the new leader lags in it.
+/// A group stays behind if the new leader lags in it.
 coro::task<int> transfer_all_groups(command_context* s, client::leader_transfer t) {
   client::client_body body = std::move(t);
   const int code = co_await ask(s, std::move(body));

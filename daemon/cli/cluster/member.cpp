@@ -167,8 +167,6 @@ coro::task<int> change(command_context* s, member_order o, std::optional<std::ch
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
   const auto* m = body_of<client::members_reply>(answer);
   if (m == nullptr) co_return complain(failure_of(*s, answer));
-  if (ignores_timetables(c, *m))
-    remark("the leader runs a version that knows no timetables, and ignored --priority-at");
   if (brings) tell_how_to_join(*s, c, *m, asked);
   if (!o.wait) co_return print(s->json ? members_json(*m) : members_table(*m));
   const std::vector<std::string> names = new_names(c);

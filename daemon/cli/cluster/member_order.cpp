@@ -189,14 +189,6 @@ std::string mistake_in_timetable(std::string_view text) {
   return wrong == nullptr ? std::string() : *wrong;
 }
 
-bool ignores_timetables(const client::member_change& c, const client::members_reply& after) {
-  return std::ranges::any_of(c.members, [&](const client::member_spec& m) {
-    const auto row = std::ranges::find(after.rows, m.name, &client::member_row::name);
-    const bool sets_one = !m.timetable.empty() && m.timetable != client::no_timetable;
-    return sets_one && row != after.rows.end() && row->timetable.empty();
-  });
-}
-
 std::string mistake_in_member(std::string_view name) {
   return config::parse_address(name).has_value() ? std::string() : mistake_in_member_name(name);
 }

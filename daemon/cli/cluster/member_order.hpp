@@ -29,7 +29,5 @@ struct member_order {
 [[nodiscard]] std::string mistake_in_member_name(std::string_view name);
 /// The mistake in a timetable; empty if there is none. Only the leader checks the time zones.
 [[nodiscard]] std::string mistake_in_timetable(std::string_view text);
-/// Whether the leader made the change without its timetables, as earlier versions do.
-[[nodiscard]] bool ignores_timetables(const client::member_change& c, const client::members_reply& after);
 
 } // namespace quorumd::cli

@@ -37,7 +37,6 @@ coro::task<int> list_history(command_context* s, std::string key, std::uint64_t 
     if (page.more && !page.kvs.empty()) continue;
     if (page.history->compacted && (page.kvs.empty() || page.kvs.back().version != 1))
       remark("the history before revision " + std::to_string(page.history->compacted.value()) + " is compacted");
-    if (!page.revision) remark("this member's version lists nothing from before a deletion. Ask an upgraded one");
     co_return last ? code : config::exit_code::absent;
   }
   co_return code;

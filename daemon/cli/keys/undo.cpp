@@ -237,8 +237,7 @@ class undo_dialogue {
     const kv::range_reply& past = *body_of<kv::range_reply>(versions);
     const kv::range_reply& here = *body_of<kv::range_reply>(present);
     const auto goal =
-        *saved ? (*saved)->current()
-               : undo_revision(in_.text("to"), *past.history, past.revision ? past.revision : here.revision, now_ms);
+        *saved ? (*saved)->current() : undo_revision(in_.text("to"), *past.history, past.revision, now_ms);
     if (!goal) co_return complain(goal.error());
 
     auto file =

@@ -55,7 +55,7 @@ std::string paragraph_of(std::span<const client::status_row> rows, const client:
   if (t.false_elections != 0) out += "  " + counted(t.false_elections, "false election") + " since its start\n";
   if (leads) return out + "  a heartbeat leaves every " + duration_text(t.heartbeat, time_style::timeout) + "\n";
   if (t.line.alarms.empty() && t.heartbeat.count() == 0 && r.leader)
-    return out + "  nothing is measured: the leader has fixed timing, or runs an older version\n";
+    return out + "  nothing is measured: the leader has fixed timing\n";
   if (t.line.alarms.empty()) return out + "  nothing is measured yet\n";
   return out + "  the leader was late by " + duration_text(t.line.largest, time_style::timeout) + " at most in " +
          observed_text(std::min<std::chrono::microseconds>(t.line.observed, std::chrono::minutes(10))) + ", and by " +

@@ -194,25 +194,7 @@ int run_accept(const invocation& in) {
   return run_client(in, [&](command_context& s) { return accept_losses(&s, prefix, in.has("force")); });
 }
 
-/// The members that would ignore a limit. Any Raft member may lead, but a HotStuff member checks its own writes.
-std::string without_limits(const std::vector<client::status_row>& rows) {
-  const bool is_hotstuff = std::ranges::any_of(rows, [](const auto& r) { return r.hotstuff.has_value(); });
-  std::string names;
-  for (const client::status_row& r : rows) {
-    const std::string_view v = r.version;
-    const bool is_earlier = v.size() > 3 && v[3] == '.' && v < "0.7";
-    if (is_earlier && !r.witness && (!is_hotstuff || r.hotstuff)) names += (names.empty() ? "" : ", ") + shown(r.name);
-  }
-  return names;
-}
-
 coro::task<int> limit_copy(command_context* s, std::string prefix, std::optional<std::uint64_t> bytes) {
-  const auto rows = co_await ask_members(s);
-  if (rows.has_error()) co_return complain(rows.error());
-  if (const std::string earlier = without_limits(*rows); !earlier.empty())
-    co_return complain(error(config::exit_code::unavailable,
-                             "these members run a version before 0.7.0, which has no limits: " + earlier +
-                                 ". Upgrade them first. Nothing was changed"));
   const auto found = co_await look_at_prefix(s, prefix);
   if (found.has_error()) co_return complain(found.error());
   const std::string key = kv::limit_key_of(prefix);

@@ -71,8 +71,7 @@ coro::task<int> write_acceptances(command_context* s, std::vector<std::string> p
     if (answer.has_error()) co_return complain(answer.error());
     if (!prefix.empty()) under += (under.empty() ? " under " : ", ") + shown(prefix);
   }
-  remark("a site that is cut off follows when it returns. A site of an earlier version needs 'quorumd link reset' "
-         "there");
+  remark("a site that is cut off follows when it returns");
   co_return print(s->json ? "{}\n"
                           : "All copies of this cluster's keys" + under +
                                 " will drop the writes that it has lost so far\n");

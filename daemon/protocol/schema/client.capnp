@@ -610,7 +610,7 @@ struct Error {
   text @1 :Text;
   leader @2 :Text;
   store @3 :Shared.StoreError;
-  detail @4 :UInt8;  # see client::error_detail; 0: none, or an earlier version
+  detail @4 :UInt8;  # see client::error_detail; 0: none
 }
 
 struct Reply {

@@ -125,10 +125,7 @@ coro::task<kv::history_point> lineage::find_equal(mark m, source::sighting seen)
   const std::string end = fills ? m.pass->next : keys_.end;
   const kv::ancestry newest = co_await home_.trace({});
   std::set<revision, std::greater<>> candidates{seen.latest, newest.fork};
-  // An earlier version has dropped the home's table.
-  const bool was_rolled_back =
-      seen.past.is == verdict::unknown && m.home_id == seen.id && m.changed.timeline != unnamed_timeline;
-  if (last_change.is == verdict::own || was_rolled_back) candidates.insert(m.reached().at);
+  if (last_change.is == verdict::own) candidates.insert(m.reached().at);
   const kv::timeline_id timeline = newest.fork == seen.latest ? unnamed_timeline : seen.past.present;
   for (const revision at : candidates) {
     if (!at || at > seen.latest) continue;

@@ -112,24 +112,13 @@ TEST_CASE("a refusal by a table names the field and its limit") {
             .contains("JoinRequest.name is longer than allowed: 256, and the limit is 255"));
 }
 
-TEST_CASE("an error's detail travels as a code, and its advice in the text for earlier clients") {
+TEST_CASE("an error's detail travels as a code, and its advice in the text too") {
   byte_buffer frame;
   const client_error e = error_after_wire(
       {.code = request_errc::refused, .text = "no majority", .detail = error_detail::force_risks_majority}, frame);
   CHECK(e.detail == error_detail::force_risks_majority);
   CHECK(e.text == "no majority");
   CHECK(text_of_frame<schema::Reply>(frame).contains("no majority; --force does it all the same"));
-}
-
-TEST_CASE("an error of an earlier version gets its detail from its text") {
-  const auto detail_for = [](std::string_view text) {
-    byte_buffer frame;
-    return error_after_wire({.code = request_errc::refused, .text = text}, frame).detail;
-  };
-  CHECK(detail_for("it is split; --force continues without that data") == error_detail::force_discards_data);
-  CHECK(detail_for("no majority; --force does it all the same") == error_detail::force_risks_majority);
-  CHECK(detail_for(only_for_operators) == error_detail::operators_only);
-  CHECK(detail_for("n2 does not answer: start it first, or use --force") == error_detail::none);
 }
 
 } // namespace quorumd::client

@@ -22,13 +22,12 @@ coro::task<void> turns_away(script_connection* c, script_server*) {
 
 coro::task<void> greets_each_member(test_loop* t) {
   script_server full(t->loop, t->network, {turns_away<request_errc::overloaded>});
-  script_server old(t->loop, t->network, {turns_away<request_errc::invalid>});
   script_server good(t->loop, t->network, {serves_blue});
-  const auto client = t->connect_to({full.endpoint(), old.endpoint(), good.endpoint()}, false, "blue");
+  const auto client = t->connect_to({full.endpoint(), good.endpoint()}, false, "blue");
   const auto put = co_await client->call(put_of("41"), t->in(long_enough));
   CHECK(revision_of(put) == 41);
   co_await client->stop();
-  for (script_server* s : {&full, &old, &good}) co_await s->stop();
+  for (script_server* s : {&full, &good}) co_await s->stop();
 }
 
 template <request_errc Code>
@@ -44,15 +43,6 @@ coro::task<void> gives_up_keyspace(test_loop* t) {
   for (script_server* s : {&first, &second}) co_await s->stop();
 }
 
-coro::task<void> meets_earlier_version(test_loop* t) {
-  script_server old(t->loop, t->network, {turns_away<request_errc::invalid>});
-  const auto client = t->connect_to({old.endpoint()}, false, "blue");
-  const auto put = co_await client->call(put_of("41"), t->in(long_enough));
-  CHECK(put.error().message().contains("knows no keyspaces"));
-  co_await client->stop();
-  co_await old.stop();
-}
-
 coro::task<void> selects_default(test_loop* t) {
   script_server server(t->loop, t->network, {answers});
   const auto client = t->connect_to({server.endpoint()}, false, "default");
@@ -64,17 +54,13 @@ coro::task<void> selects_default(test_loop* t) {
 
 } // namespace
 
-TEST_CASE("a client names its keyspace on each connection, and passes over full and earlier members") {
+TEST_CASE("a client names its keyspace on each connection, and passes over full members") {
   on_a_loop(greets_each_member);
 }
 
 TEST_CASE("even a patient client gives up when a member refuses its keyspace") {
   on_a_loop(gives_up_keyspace<request_errc::refused>);
   on_a_loop(gives_up_keyspace<request_errc::denied>);
-}
-
-TEST_CASE("a client says that an earlier version knows no keyspaces") {
-  on_a_loop(meets_earlier_version);
 }
 
 TEST_CASE("a client of the keyspace default sends no greeting") {

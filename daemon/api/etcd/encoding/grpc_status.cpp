@@ -104,7 +104,7 @@ grpc_status status_of(wire::request_errc why, std::string_view text) {
   case request_errc::overloaded:
     return says(grpc_code::unknown, "too many requests");
   case request_errc::unknown:
-    if (client::earlier_text::is_dropped_reply(why, text)) return says(grpc_code::unavailable, wire::reply_dropped);
+    if (client::is_dropped_reply(why, text)) return says(grpc_code::unavailable, wire::reply_dropped);
     return says(grpc_code::unavailable, "request timed out, possibly due to previous leader failure");
   case request_errc::timeout:
   case request_errc::no_quorum:

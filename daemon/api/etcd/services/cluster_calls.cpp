@@ -63,14 +63,6 @@ std::optional<grpc_status> objection_to(const cluster_admin& admin, const client
   return std::nullopt;
 }
 
-/// Whether a leader of an earlier version has kept only the address, which says less than the URLs.
-bool has_lost_urls(const group_reply& reply, const client::member_spec& asked, const client::members_reply& now) {
-  return std::ranges::any_of(now.rows, [&](const client::member_row& row) {
-    return row.address == asked.address && row.urls.empty() &&
-           urls_or({}, row.address, reply.options().https_peers) != asked.urls;
-  });
-}
-
 void send_changed(const group_reply& reply, const client::member_change& c, const node::member_answer& a) {
   const bool unfit = a.error == wire::request_errc::refused || a.error == wire::request_errc::invalid;
   if (unfit && c.action == client::member_action::promote && a.detail != client::error_detail::operators_only)
@@ -79,10 +71,6 @@ void send_changed(const group_reply& reply, const client::member_change& c, cons
   if (a.error == wire::request_errc::refused)
     return send_status(reply, {grpc_code::failed_precondition, "etcdserver: " + a.text});
   if (a.error != wire::request_errc::none) return send_status(reply, status_of(a.error, a.text));
-  if (c.action == client::member_action::update && has_lost_urls(reply, c.members.at(0), a.reply))
-    return send_status(reply, {grpc_code::failed_precondition,
-                               "etcdserver: the leader runs a version that stores one address for a member, and no "
-                               "scheme. Upgrade all members, and update the member again"});
   if (c.action != client::member_action::add)
     return send_response(reply, members_response<pb::MembersResponse>(reply, a.reply));
   auto r = members_response<pb::MemberAddResponse>(reply, a.reply);

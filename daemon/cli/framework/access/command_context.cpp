@@ -66,7 +66,7 @@ std::string advice_for(const client::call_error& e) {
   const auto has = [&dial](tls::certificate_fault f) {
     return std::ranges::count(dial.of_streams, f, tls::certificate_fault_of) != 0;
   };
-  if (dial.log_in_failed || dial.knows_no_keyspaces) return {};
+  if (dial.log_in_failed) return {};
   if (dial.is_denied) return ". Use sudo, or the client port with --endpoint HOST:PORT or QUORUMD_ENDPOINT";
   if (has(tls::certificate_fault::untrusted_ca))
     return ". Name the file of that CA with --cacert FILE or QUORUMD_CACERT";

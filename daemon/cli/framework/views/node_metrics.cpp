@@ -90,7 +90,7 @@ coro::task<void> fleet::ask_one(const client::status_row* row, question q, membe
     client::client_body passed_on = client::member_question{row->id, q};
     into->answer = co_await session_.client.call(std::move(passed_on), deadline);
     const auto code = into->answer.has_error() ? into->answer.error().code() : wire::request_errc::none;
-    // The member's port may still answer, for example if one of the two has an earlier version.
+    // The member's port may still answer, for example if the two members have no connection.
     if (code != wire::request_errc::invalid && code != wire::request_errc::too_large) co_return;
   }
   client::client* const client = client_of(*row);

@@ -11,7 +11,8 @@ namespace quorumd::node {
 template <class Answer>
 [[nodiscard]] Answer only_for_operators() {
   return {.error = wire::request_errc::refused,
-          .text = client::only_for_operators,
+          .text =
+              "this request concerns all keyspaces, so only the cluster's operator may make it. Use the admin socket",
           .detail = client::error_detail::operators_only};
 }
 

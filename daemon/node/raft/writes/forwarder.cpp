@@ -74,8 +74,6 @@ void forwarder::applied() {
 void forwarder::tell(const held_answer& a) {
   --size_;
   sink_set& sinks = context_.sinks;
-  // Leaders of earlier versions say that they stop. The client would take that for this node.
-  if (a.reply.error == request_errc::shutting_down) return sinks.write_failed(a.of.to, request_errc::not_applied);
   if (a.reply.error != request_errc::none) return sinks.write_failed(a.of.to, a.reply.error, a.reply.text);
   if (const auto r = kv::decode_result(a.reply.result.bytes)) return sinks.wrote(a.of.to, *r);
   sinks.failed(a.of.to, request_errc::unknown); // applied, with a result that this version cannot read

@@ -121,12 +121,4 @@ TEST_CASE("forwarder: everything is answered at the end") {
   CHECK(r.forwards.size() == 0);
 }
 
-TEST_CASE("forwarder: a leader's word that it stops does not make this node say so") {
-  forward_rig r;
-  wire::forward_reply no = r.done(r.put(1), 9);
-  no.error = request_errc::shutting_down;
-  r.forwards.answered(n2, std::move(no));
-  CHECK(r.client.heard() == answers{failure(1, request_errc::not_applied)});
-}
-
 } // namespace quorumd::node::test
