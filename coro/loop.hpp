@@ -34,6 +34,7 @@ class loop {
   [[nodiscard]] coro::timers& timers() { return timers_; }
   [[nodiscard]] run_queue& ready() { return ready_; }
   [[nodiscard]] time_point now() const { return timers_.now(); }
+  [[nodiscard]] std::uint64_t calendar_ms() { return timers().the_clock().calendar_ms(); }
   /// See clock::worked.
   void worked(std::size_t visits) const { timers_.the_clock().worked(visits); }
 

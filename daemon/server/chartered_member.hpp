@@ -2,7 +2,7 @@
 
 #include "config/config.hpp"
 #include "coro/net.hpp"
-#include "daemon/node/hotstuff/hotstuff_context.hpp"
+#include "daemon/node/hotstuff/hotstuff_options.hpp"
 #include "wire/tls/network.hpp"
 
 #include <memory>

@@ -22,59 +22,66 @@ bool is_one_of(const hotstuff::message& m) {
 } // namespace
 
 hotstuff::signature core_driver::timed_crypto::sign(std::span<const std::byte> text) const {
-  const coro::time_point begun = context_.now();
-  const hotstuff::signature s = context_.options.keys->sign(text);
-  context_.stages.metrics().hotstuff.sign.record(context_.now() - begun);
+  const coro::time_point begun = turn_.loop.now();
+  const hotstuff::signature s = keys_.sign(text);
+  turn_.stages.metrics().hotstuff.sign.record(turn_.loop.now() - begun);
   return s;
 }
 
 bool core_driver::timed_crypto::verify(const hotstuff::public_key& key, std::span<const std::byte> text,
                                        const hotstuff::signature& s) const {
-  const coro::time_point begun = context_.now();
-  const bool good = context_.options.keys->verify(key, text, s);
-  context_.stages.metrics().hotstuff.verify.record(context_.now() - begun);
+  const coro::time_point begun = turn_.loop.now();
+  const bool good = keys_.verify(key, text, s);
+  turn_.stages.metrics().hotstuff.verify.record(turn_.loop.now() - begun);
   return good;
 }
 
-core_driver::core_driver(const hotstuff_context& c, hotstuff::journaled kept)
-    : context_(c)
-    , crypto_(c)
+core_driver::core_driver(const turn_context& turn, const charter_options& settings, node_id self,
+                         wire::peer_sender& transport, chain_log& log, peer_lanes& lanes, block_runner& runner,
+                         own_batches& batches, hotstuff::journaled kept)
+    : turn_(turn)
+    , settings_(settings)
+    , self_(self)
+    , transport_(transport)
+    , log_(log)
+    , lanes_(lanes)
+    , runner_(runner)
+    , batches_(batches)
+    , crypto_(*settings.keys, turn)
     , kept_(std::move(kept)) {}
 
 hotstuff::millis core_driver::now() const {
-  return std::chrono::duration_cast<hotstuff::millis>(context_.now().time_since_epoch());
+  return std::chrono::duration_cast<hotstuff::millis>(turn_.loop.now().time_since_epoch());
 }
 
 /// Members that a later charter has removed may have turned faulty, and could certify any continuation of the log.
 void core_driver::start_from(const ledger::book& b) {
   const ledger::charter& own = *b.in_force();
-  const ledger::charter& supplied = context_.options.charter;
+  const ledger::charter& supplied = settings_.charter;
   const auto is_gone = [&](const ledger::charter_member& m) { return ledger::holder_of(supplied, m.key) == nullptr; };
   outdated_ =
       supplied.serial > own.serial + 1 || (supplied.serial > own.serial && std::ranges::any_of(own.members, is_gone));
   if (outdated_ && !core_) return;
   if (supplied.serial == own.serial && supplied != own)
-    context_.observer.ordering_trouble("cluster.charter has the serial of the charter in force, and other content. The "
-                                       "log's charter counts. Compare 'quorumd charter show' with the other members");
+    turn_.observer.ordering_trouble("cluster.charter has the serial of the charter in force, and other content. The "
+                                    "log's charter counts. Compare 'quorumd charter show' with the other members");
   book_ = b;
   if (core_) return core_->jump_to(b.anchor());
-  const hotstuff::options o{.self = context_.self(),
-                            .chain = b.chain(),
-                            .timeout = context_.options.timeout,
-                            .light_bytes = context_.options.light_bytes};
+  const hotstuff::options o{
+      .self = self_, .chain = b.chain(), .timeout = settings_.timeout, .light_bytes = settings_.light_bytes};
   hotstuff::application& app = *this;
   core_.emplace(o, crypto_, app, b.anchor(), std::move(kept_), now());
-  for (const node_id id : context_.lanes.connected()) core_->stream_began(id);
+  for (const node_id id : lanes_.connected()) core_->stream_began(id);
 }
 
 const ledger::charter& core_driver::trusted() const {
-  const ledger::charter& supplied = context_.options.charter;
+  const ledger::charter& supplied = settings_.charter;
   return book_ && book_->in_force()->serial >= supplied.serial ? *book_->in_force() : supplied;
 }
 
 std::string core_driver::name_of(node_id id) const {
   const ledger::charter_member* m = book_ ? book_->in_force()->find(id) : nullptr;
-  if (m == nullptr) m = context_.options.charter.find(id);
+  if (m == nullptr) m = settings_.charter.find(id);
   return m != nullptr ? m->name : "a new member";
 }
 
@@ -86,10 +93,10 @@ std::optional<hotstuff::committee> core_driver::commit(const hotstuff::block& b)
   QUORUMD_INVARIANT(b.parent.block == book_->anchor().root.id, "the book and the core stand at the same block");
   const ledger::book::outcome out = book_->take(b);
   if (out.unknown_charter && !std::exchange(stopped_, true))
-    context_.fatal.fatal(coro::fatal_cause::version, "a quorum has approved a charter that this version cannot read. "
-                                                     "Nothing is lost. Start the version that the other members run");
+    turn_.fatal.fatal(coro::fatal_cause::version, "a quorum has approved a charter that this version cannot read. "
+                                                  "Nothing is lost. Start the version that the other members run");
   for (const hotstuff::batch_ref& each : out.counted)
-    if (each->origin == context_.self()) context_.batches.counted(*each);
+    if (each->origin == self_) batches_.counted(*each);
   return out.ends_epoch ? std::optional(book_->anchor().members) : std::nullopt;
 }
 
@@ -100,7 +107,7 @@ void core_driver::set_time() {
 void core_driver::take(node_id from, std::span<const std::byte> message) {
   if (!core_) return;
   const std::optional<hotstuff::message> m = hotstuff::decode_message(crypto_, message);
-  if (!m) return context_.lanes.refuse(from, "a message is malformed");
+  if (!m) return lanes_.refuse(from, "a message is malformed");
   core_->take(from, *m);
   // The cost of an answer counts against the sender's lane. The runner's backlog must show fetched blocks.
   if (is_one_of<hotstuff::fetch, hotstuff::answer>(*m) || core_->has_refused()) carry_out();
@@ -108,7 +115,7 @@ void core_driver::take(node_id from, std::span<const std::byte> message) {
 
 void core_driver::journal_persisted(std::uint64_t number) {
   for (; !syncing_.empty() && syncing_.front().first <= number; syncing_.pop_front())
-    context_.stages.metrics().hotstuff.journal.record(context_.now() - syncing_.front().second);
+    turn_.stages.metrics().hotstuff.journal.record(turn_.loop.now() - syncing_.front().second);
   core_->persisted(number);
 }
 
@@ -119,57 +126,57 @@ void core_driver::send(const hotstuff::outgoing& o) {
                                                         : is_one_of<hotstuff::vote, hotstuff::timeout>(o.what);
   const bool disseminates =
       is_one_of<hotstuff::batch_ref, hotstuff::receipt, hotstuff::probe, hotstuff::batch_request>(o.what);
-  group_metrics::hotstuff_stages& counts = context_.stages.metrics().hotstuff;
+  group_metrics::hotstuff_stages& counts = turn_.stages.metrics().hotstuff;
   (disseminates ? counts.batch_messages : counts.messages) +=
-      context_.lanes.send(o.to, encoded, is_urgent ? wire::traffic::control : wire::traffic::log);
+      lanes_.send(o.to, encoded, is_urgent ? wire::traffic::control : wire::traffic::log);
 }
 
 void core_driver::carry_out() {
   if (!core_) return;
-  context_.batches.resend_displaced(*core_, head_of(context_.self()));
+  batches_.resend_displaced(*core_, head_of(self_));
   hotstuff::ready r = core_->take_output();
   if (stopped_) return;
   for (const hotstuff::outgoing& o : r.messages) send(o);
   for (hotstuff::committed_block& b : r.committed) {
-    context_.runner.push(b.block);
-    context_.log.append(std::move(b));
+    runner_.push(b.block);
+    log_.append(std::move(b));
   }
   if (r.write) {
-    syncing_.emplace_back(r.write->number, context_.now());
-    context_.log.write(*r.write);
+    syncing_.emplace_back(r.write->number, turn_.loop.now());
+    log_.write(*r.write);
   }
   for (const hotstuff::fetch_request& f : r.fetches) answer(f);
-  for (const hotstuff::refusal& no : r.refused) context_.lanes.refuse(no.from, no.why);
+  for (const hotstuff::refusal& no : r.refused) lanes_.refuse(no.from, no.why);
   for (const hotstuff::evidence& e : r.accused)
-    context_.observer.ordering_trouble(
-        name_of(e.member) + " has voted for two blocks in one round. Its key is misused, or two daemons share "
-                            "it. 'quorumd charter evidence' prints both votes. Approve a charter without it");
+    turn_.observer.ordering_trouble(name_of(e.member) +
+                                    " has voted for two blocks in one round. Its key is misused, or two daemons share "
+                                    "it. 'quorumd charter evidence' prints both votes. Approve a charter without it");
   // The core has dropped the batches of a removed member. If it is added again, its next batch must not follow them.
-  if (!context_.batches.empty() && !core_->members().seat_of(context_.self())) context_.batches.skipped();
-  if (context_.batches.is_displaced()) context_.wake.set();
+  if (!batches_.empty() && !core_->members().seat_of(self_)) batches_.skipped();
+  if (batches_.is_displaced()) turn_.wake.set();
 }
 
 coro::time_point core_driver::try_journal() {
   core_->save();
   carry_out();
-  return context_.now();
+  return turn_.loop.now();
 }
 
 void core_driver::answer(const hotstuff::fetch_request& f) {
-  if (context_.outside.transport.room(f.from) == 0) return;
-  if (const auto recent = context_.log.recent_after(f.after))
+  if (transport_.room(f.from) == 0) return;
+  if (const auto recent = log_.recent_after(f.after))
     send({{f.from}, core_->answer_with(f, *recent)});
   else if (reading_for_.insert(f.from).second)
-    context_.tasks.spawn(answer_from_disk(f));
+    turn_.tasks.spawn(answer_from_disk(f));
 }
 
 coro::task<void> core_driver::answer_from_disk(hotstuff::fetch_request f) {
-  const auto blocks = co_await context_.log.read_after(f.after);
+  const auto blocks = co_await log_.read_after(f.after);
   reading_for_.erase(f.from);
   if (blocks) co_return send({{f.from}, core_->answer_with(f, *blocks)});
   if (blocks.error().code == storage::error_code::stopped) co_return;
   const bool corrupt = blocks.error().code == storage::error_code::corrupt;
-  context_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk, blocks.error().message());
+  turn_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk, blocks.error().message());
 }
 
 coro::time_point core_driver::due() const {

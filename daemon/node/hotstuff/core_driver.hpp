@@ -1,8 +1,12 @@
 #pragma once
 
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/hotstuff/block_runner.hpp"
 #include "daemon/node/hotstuff/chain_log.hpp"
+#include "daemon/node/hotstuff/hotstuff_options.hpp"
 #include "daemon/node/hotstuff/own_batches.hpp"
 #include "daemon/node/hotstuff/peer_lanes.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +23,8 @@ namespace quorumd::node {
 /// its first snapshot has no core yet. Belongs to the group's loop.
 class core_driver final : private hotstuff::application {
  public:
-  core_driver(const hotstuff_context& c, hotstuff::journaled kept);
+  core_driver(const turn_context& turn, const charter_options& settings, node_id self, wire::peer_sender& transport,
+              chain_log& log, peer_lanes& lanes, block_runner& runner, own_batches& batches, hotstuff::journaled kept);
 
   /// Continues from this book: at the start, and after a snapshot.
   void start_from(const ledger::book& b);
@@ -42,7 +47,7 @@ class core_driver final : private hotstuff::application {
   [[nodiscard]] std::string name_of(node_id id) const;
   /// How long the oldest write of the journal has waited, and with it this member's vote.
   [[nodiscard]] coro::duration journal_wait() const {
-    return syncing_.empty() ? coro::duration() : context_.now() - syncing_.front().second;
+    return syncing_.empty() ? coro::duration() : turn_.loop.now() - syncing_.front().second;
   }
   /// Writes the journal as for a vote. Returns the moment for has_synced(). Only if there is a core.
   [[nodiscard]] coro::time_point try_journal();
@@ -55,17 +60,17 @@ class core_driver final : private hotstuff::application {
   /// Measures signing and verifying.
   class timed_crypto final : public hotstuff::crypto {
    public:
-    explicit timed_crypto(const hotstuff_context& c)
-        : context_(c) {}
-    [[nodiscard]] hotstuff::digest hash(std::span<const std::byte> text) const override {
-      return context_.options.keys->hash(text);
-    }
+    timed_crypto(const hotstuff::crypto& keys, const turn_context& turn)
+        : keys_(keys)
+        , turn_(turn) {}
+    [[nodiscard]] hotstuff::digest hash(std::span<const std::byte> text) const override { return keys_.hash(text); }
     [[nodiscard]] hotstuff::signature sign(std::span<const std::byte> text) const override;
     [[nodiscard]] bool verify(const hotstuff::public_key& key, std::span<const std::byte> text,
                               const hotstuff::signature& s) const override;
 
    private:
-    const hotstuff_context& context_;
+    const hotstuff::crypto& keys_;
+    const turn_context& turn_;
   };
 
   [[nodiscard]] bool accepts(const hotstuff::batch& b) const override;
@@ -76,7 +81,14 @@ class core_driver final : private hotstuff::application {
   void answer(const hotstuff::fetch_request& f);
   [[nodiscard]] coro::task<void> answer_from_disk(hotstuff::fetch_request f);
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const charter_options& settings_;
+  const node_id self_;
+  wire::peer_sender& transport_;
+  chain_log& log_;
+  peer_lanes& lanes_;
+  block_runner& runner_;
+  own_batches& batches_;
   const timed_crypto crypto_;
   hotstuff::journaled kept_; ///< until the core has it
   std::optional<ledger::book> book_;

@@ -18,7 +18,7 @@ constexpr auto poll_every = std::chrono::seconds(2);
 constexpr auto probe_spacing = std::chrono::milliseconds(250);
 
 /// A longer wait is a fault. It leaves time for two view changes.
-coro::duration wait_limit(const hotstuff_options& o) {
+coro::duration wait_limit(const charter_options& o) {
   return std::max<coro::duration>(std::chrono::seconds(5), 5 * o.timeout);
 }
 
@@ -71,17 +71,18 @@ void add_next_weights(client::hotstuff_report& r, const ledger::book& book) {
 }
 
 /// A member stops when a quorum approves a level that its version lacks.
-std::string objection_to_level(const ledger::charter& now, const ledger::charter& next, const hotstuff_context& c) {
+std::string objection_to_level(const ledger::charter& now, const ledger::charter& next, node_id self,
+                               const peer_lanes& lanes, std::uint64_t calendar_ms) {
   if (next.level <= now.level) return {};
   const std::string level = "level " + std::to_string(next.level);
-  const auto knows = [&](node_id id) { return id == c.self() || c.lanes.knows(id, feature_of(next.level)); };
+  const auto knows = [&](node_id id) { return id == self || lanes.knows(id, feature_of(next.level)); };
   std::vector<std::string> older;
   for (const ledger::charter_member& m : next.members)
-    if (c.lanes.is_connected(m.id()) && !knows(m.id())) older.push_back(m.name);
+    if (lanes.is_connected(m.id()) && !knows(m.id())) older.push_back(m.name);
   if (!older.empty())
     return "these members run a version without " + level + ", and would stop: " + joined(older) +
            ". Upgrade them first, or leave them out of the charter";
-  const hotstuff::committee deciding{.epoch = {}, .seats = now.seats_in(now.slot_at(c.calendar_ms()))};
+  const hotstuff::committee deciding{.epoch = {}, .seats = now.seats_in(now.slot_at(calendar_ms))};
   hotstuff::seat_set able;
   for (std::size_t at = 0; at < deciding.seats.size(); ++at) able[at] = knows(deciding.seats[at].id);
   return deciding.is_quorum(able) ? "" : "this member reaches no quorum of members whose version has " + level;
@@ -89,21 +90,35 @@ std::string objection_to_level(const ledger::charter& now, const ledger::charter
 
 } // namespace
 
-hotstuff_cluster::hotstuff_cluster(const hotstuff_context& c, const core_driver& driver, own_writes& writes,
-                                   receipt_collector& receipts, const pledge_board& pledges,
-                                   hotstuff_snapshots& snapshots)
-    : context_(c)
+hotstuff_cluster::hotstuff_cluster(const turn_context& turn, const hotstuff_options& options,
+                                   const hotstuff_resources& outside, state_machine& machine, replica_health& health,
+                                   peer_lanes& lanes, block_runner& runner, own_batches& batches,
+                                   const core_driver& driver, own_writes& writes, receipt_collector& receipts,
+                                   const pledge_board& pledges, hotstuff_snapshots& snapshots)
+    : turn_(turn)
+    , settings_(options)
+    , identity_(options.self)
+    , wal_(outside.wal)
+    , streams_(outside.peers)
+    , reports_(outside.reports)
+    , machine_(machine)
+    , state_(machine.state_to_change())
+    , memory_(machine.queues().memory())
+    , health_(health)
+    , lanes_(lanes)
+    , runner_(runner)
+    , batches_(batches)
     , driver_(driver)
     , writes_(writes)
     , receipts_(receipts)
     , pledges_(pledges)
     , snapshots_(snapshots)
-    , status_({.self = c.self(), .group = chain_group, .transport = c.outside.transport, .source = *this})
-    , progress_(wait_limit(c.options), c.now())
-    , board_(wait_limit(c.options)) {}
+    , status_({.self = options.self.id, .group = chain_group, .transport = outside.transport, .source = *this})
+    , progress_(wait_limit(options), turn.loop.now())
+    , board_(wait_limit(options)) {}
 
 const ledger::charter& hotstuff_cluster::in_force() const {
-  return driver_.core() != nullptr ? *driver_.book().in_force() : context_.options.charter;
+  return driver_.core() != nullptr ? *driver_.book().in_force() : settings_.charter;
 }
 
 node_id hotstuff_cluster::leader() const {
@@ -112,7 +127,7 @@ node_id hotstuff_cluster::leader() const {
 }
 
 bool hotstuff_cluster::is_named_in(const ledger::charter& c) const {
-  return ledger::holder_of(c, context_.options.own_key) != nullptr;
+  return ledger::holder_of(c, settings_.own_key) != nullptr;
 }
 
 // --- changes ---
@@ -122,30 +137,30 @@ void hotstuff_cluster::admit(const std::vector<wire::member>& also) {
   for (const std::vector<wire::member>& more : {members_of(in_force()), also})
     for (const wire::member& m : more)
       if (std::ranges::count(admitted_, m.id, &wire::member::id) == 0) admitted_.push_back(m);
-  context_.outside.peers.admit(log_index(driver_.trusted().serial), admitted_);
+  streams_.admit(log_index(driver_.trusted().serial), admitted_);
 }
 
 void hotstuff_cluster::follow_charter() {
   const ledger::charter& c = in_force();
   if (std::exchange(serial_, c.serial) != 0) {
-    context_.observer.ordering_changed("charter " + std::to_string(c.serial) + " is in force");
-    farewell_ = context_.now() + farewell_time;
+    turn_.observer.ordering_changed("charter " + std::to_string(c.serial) + " is in force");
+    farewell_ = turn_.loop.now() + farewell_time;
   }
   roster_ = roster_of(members_of(c));
   admit(std::vector(admitted_));
   // An earlier version would take this level's messages for malformed, and blame every correct member.
   if (c.level >= ledger::quota_level)
-    context_.outside.peers.require({feature_of(c.level), "the charter has level " + std::to_string(c.level),
-                                    c.level >= ledger::pledge_level ? "0.8.0" : "0.7.0"});
+    streams_.require({feature_of(c.level), "the charter has level " + std::to_string(c.level),
+                      c.level >= ledger::pledge_level ? "0.8.0" : "0.7.0"});
   const bool is_removed = !is_named_in(c) && !is_named_in(driver_.trusted());
   const std::string how = "charter " + std::to_string(c.serial) +
                           " has removed this member. It serves no clients. Stop it once the others are in that charter";
   const bool is_behind = driver_.is_outdated() || snapshots_.repair().is_active();
-  context_.admitted.set_removed(is_removed ? how : is_behind ? waits() : std::string());
+  turn_.admitted.set_removed(is_removed ? how : is_behind ? waits() : std::string());
   if (!is_removed) return;
-  context_.observer.ordering_trouble(how);
-  context_.queues.refuse(request_errc::not_leader, how);
-  context_.queues[waits_for::leader].end();
+  turn_.observer.ordering_trouble(how);
+  turn_.queues.refuse(request_errc::not_leader, how);
+  turn_.queues[waits_for::leader].end();
 }
 
 void hotstuff_cluster::follow() {
@@ -154,9 +169,9 @@ void hotstuff_cluster::follow() {
   if (in_force().serial != serial_ || is_first_epoch) follow_charter();
   if (std::exchange(has_quorum_, bool(leader())) != bool(leader())) {
     writes_.set_quorum(has_quorum_);
-    has_quorum_ ? context_.leader.found() : context_.leader.lost(context_.now());
+    has_quorum_ ? turn_.leader.found() : turn_.leader.lost(turn_.loop.now());
     // Links need the cluster's time for their first checkpoint.
-    if (has_quorum_ && !context_.admitted.is_closed()) status_.learn_time(context_.calendar_ms(), context_.now());
+    if (has_quorum_ && !turn_.admitted.is_closed()) status_.learn_time(turn_.loop.calendar_ms(), turn_.loop.now());
   }
   if (core == nullptr) return;
   if (accused_.size() != core->accusations().size() || core->members().epoch != epoch_) {
@@ -167,15 +182,15 @@ void hotstuff_cluster::follow() {
   if (core->members().epoch == epoch_ && core->view() == view_) return;
   epoch_ = core->members().epoch;
   view_ = core->view();
-  ++context_.stages.metrics().leader_changes;
-  context_.observer.ordering_changed("epoch " + std::to_string(epoch_.value()) + ", view " +
-                                     std::to_string(view_.value()) + ": " + driver_.name_of(core->leader()) + " leads");
+  ++turn_.stages.metrics().leader_changes;
+  turn_.observer.ordering_changed("epoch " + std::to_string(epoch_.value()) + ", view " +
+                                  std::to_string(view_.value()) + ": " + driver_.name_of(core->leader()) + " leads");
 }
 
 void hotstuff_cluster::maintain() {
-  status_.expire(context_.now());
+  status_.expire(turn_.loop.now());
   measure();
-  if (!farewell_ || context_.now() < *farewell_) return;
+  if (!farewell_ || turn_.loop.now() < *farewell_) return;
   farewell_.reset();
   admit({});
 }
@@ -183,39 +198,39 @@ void hotstuff_cluster::maintain() {
 // --- health ---
 
 void hotstuff_cluster::measure() {
-  const coro::time_point now = context_.now();
-  board_.applied(context_.state.applied(), now);
+  const coro::time_point now = turn_.loop.now();
+  board_.applied(state_.applied(), now);
   board_.forget_if([this](node_id id) { return !roster_.records.contains(id); });
-  if (now - status_.asked_at() >= poll_every && !context_.admitted.is_closed())
+  if (now - status_.asked_at() >= poll_every && !turn_.admitted.is_closed())
     collect_status([](const std::vector<client::status_row>&) {});
   const hotstuff::core* const core = driver_.core();
   if (core == nullptr) return;
-  const auto seat = core->members().seat_of(context_.self());
+  const auto seat = core->members().seat_of(identity_.id);
   const bool may_vote = seat && core->members().seats[*seat].weight != 0 && has_quorum_ && !core->has_timed_out();
   const hotstuff::round voted = core->saved().signer.last_vote.value_or(hotstuff::vote()).at;
   progress_.observe({.committed = core->committed().value(),
-                     .own_applied = context_.runner.ledger()->book.head_of(context_.self()).sequence,
+                     .own_applied = runner_.ledger()->book.head_of(identity_.id).sequence,
                      .vote_wait = driver_.journal_wait(),
-                     .own_waits = !context_.batches.empty(),
+                     .own_waits = !batches_.empty(),
                      .owes_vote = may_vote && voted < driver_.book().anchor().root.at},
                     now);
 }
 
 bool hotstuff_cluster::wants_probe() const {
   const hotstuff::core& core = *driver_.core();
-  const auto seat = static_cast<int>(core.members().seat_of(context_.self()).value_or(0));
+  const auto seat = static_cast<int>(core.members().seat_of(identity_.id).value_or(0));
   return progress_.wants_probe(core.committed().value(), seat * probe_spacing);
 }
 
 void hotstuff_cluster::take(node_id from, const wire::status_answer& m) {
   wire::decoded<client::status_row> row = client::decode_status(m.row);
   if (row.has_value()) board_.heard(from, *row);
-  status_.answered(context_.now(), from, m.id, std::move(row));
+  status_.answered(turn_.loop.now(), from, m.id, std::move(row));
 }
 
 /// A probe's read proves a commit, but the others commit without this member's disk. A full one has its own alarm.
 void hotstuff_cluster::add_stalled_vote(client::status_row& row) const {
-  if (driver_.journal_wait() < wait_limit(context_.options) || !context_.outside.wal.accepting_puts()) return;
+  if (driver_.journal_wait() < wait_limit(settings_) || !wal_.accepting_puts()) return;
   row.reported.push_back({.code = name_of(health::code::vote_stalled),
                           .member = row.name,
                           .title = phrases::escaped_text(row.name) + " is not ready",
@@ -225,21 +240,21 @@ void hotstuff_cluster::add_stalled_vote(client::status_row& row) const {
 }
 
 bool hotstuff_cluster::reads_await_commit() const {
-  const bool waits_for_disk = context_.runner.wants_snapshot() || !context_.outside.wal.has_room();
+  const bool waits_for_disk = runner_.wants_snapshot() || !wal_.has_room();
   return has_quorum_ && !waits_for_disk && !snapshots_.is_pulling();
 }
 
 // --- status ---
 
 client::status_row hotstuff_cluster::own_row() const {
-  client::status_row row = context_.health.row();
+  client::status_row row = health_.row();
   row.role = leads() ? raft::role::leader : raft::role::follower;
   row.leader = leader();
   row.term = current_term();
   row.commit = row.applied;
-  row.clock_skew_ms = status_.own_skew_ms(row.calendar_ms, context_.now());
+  row.clock_skew_ms = status_.own_skew_ms(row.calendar_ms, turn_.loop.now());
   for (const ledger::charter_member& m : in_force().members)
-    if (m.id() != context_.self() && !context_.lanes.is_connected(m.id())) row.unreached.push_back(m.id());
+    if (m.id() != identity_.id && !lanes_.is_connected(m.id())) row.unreached.push_back(m.id());
   if (driver_.core() != nullptr && driver_.core()->has_timed_out()) row.votes = client::voter_state::timed_out;
   if (progress_.misses_votes() || snapshots_.repair().is_active()) row.votes = client::voter_state::not_voting;
   if (progress_.votes_slowly() || has_failing_disk(row)) row.votes = client::voter_state::slow_disk;
@@ -255,15 +270,15 @@ client::status_row hotstuff_cluster::own_status() const {
 
 /// The rows of other members are only their words. So they name neither a member nor an address, and cause no lag.
 void hotstuff_cluster::collect_status(status_receiver done) {
-  status_.collect(context_.now(), [this, done = std::move(done)](std::vector<client::status_row> rows) {
+  status_.collect(turn_.loop.now(), [this, done = std::move(done)](std::vector<client::status_row> rows) {
     // A charter may have removed a member while the rows were collected.
     std::erase_if(rows, [this](const client::status_row& row) { return !roster_.records.contains(row.id); });
-    if (std::ranges::count(rows, context_.self(), &client::status_row::id) == 0) rows.push_back(own_row());
+    if (std::ranges::count(rows, identity_.id, &client::status_row::id) == 0) rows.push_back(own_row());
     for (const client::status_row& row : rows)
-      row.error.empty() ? board_.was_in_time(row.id) : board_.missed(row.id, context_.now());
+      row.error.empty() ? board_.was_in_time(row.id) : board_.missed(row.id, turn_.loop.now());
     for (client::status_row& row : rows) {
-      row.lag = row.error.empty() ? context_.state.applied() - std::min(row.applied, context_.state.applied()) : 0;
-      row.hotstuff = row.id == context_.self() ? std::optional(report()) : std::nullopt;
+      row.lag = row.error.empty() ? state_.applied() - std::min(row.applied, state_.applied()) : 0;
+      row.hotstuff = row.id == identity_.id ? std::optional(report()) : std::nullopt;
       if (row.hotstuff) continue;
       row.name = roster_.name_of(row.id);
       row.address.clear();
@@ -275,7 +290,7 @@ void hotstuff_cluster::collect_status(status_receiver done) {
       if (disk_fails)
         row.reported.push_back(health::failing_disk(row.name, "By its own word, it cannot sync its log."));
       if (!row.memory_alarm.empty()) row.memory_alarm = "its memory is full";
-      row.settings = context_.state.store().settings();
+      row.settings = state_.store().settings();
       std::erase_if(row.version, [](char c) { return c <= ' ' || c > '~'; });
     }
     done(rows);
@@ -295,7 +310,7 @@ std::string hotstuff_cluster::waits() const {
     return "this member waits for a snapshot. The others admit it once a quorum has approved its charter";
   if (!is_named_in(in_force())) return "the charter in force does not name this member";
   const auto delay = driver_.book().delayed();
-  if (is_time_ahead()) return stuck_time(driver_.book(), context_.calendar_ms());
+  if (is_time_ahead()) return stuck_time(driver_.book(), turn_.loop.calendar_ms());
   if (!delay) return {};
   std::vector<std::string> names;
   const std::vector<ledger::pledge> pledged = pledges_.fresh();
@@ -313,12 +328,12 @@ std::string hotstuff_cluster::waits() const {
 bool hotstuff_cluster::is_time_ahead() const {
   if (driver_.core() == nullptr || snapshots_.repair().is_active()) return false;
   const auto delay = driver_.book().delayed();
-  return (!delay || !delay->of_charter) && !stuck_time(driver_.book(), context_.calendar_ms()).empty();
+  return (!delay || !delay->of_charter) && !stuck_time(driver_.book(), turn_.loop.calendar_ms()).empty();
 }
 
 std::string hotstuff_cluster::approval_of(node_id id) const {
   const auto approved = driver_.core() != nullptr ? driver_.book().approval_of(id) : std::nullopt;
-  if (!approved || *approved == context_.options.keys->hash(ledger::withdrawal(in_force().serial + 1, id))) return {};
+  if (!approved || *approved == settings_.keys->hash(ledger::withdrawal(in_force().serial + 1, id))) return {};
   return hex_of_bytes(*approved);
 }
 
@@ -326,23 +341,23 @@ client::hotstuff_report hotstuff_cluster::report() const {
   const ledger::charter& c = in_force();
   const hotstuff::core* const core = driver_.core();
   client::hotstuff_report r{.serial = c.serial,
-                            .charter = hex_of_bytes(context_.options.keys->hash(ledger::encode(c))),
+                            .charter = hex_of_bytes(settings_.keys->hash(ledger::encode(c))),
                             .waits = waits(),
                             .is_time_ahead = is_time_ahead()};
   for (const hotstuff::seat& s :
-       core != nullptr ? core->members().seats : c.seats_in(c.slot_at(context_.calendar_ms()))) {
+       core != nullptr ? core->members().seats : c.seats_in(c.slot_at(turn_.loop.calendar_ms()))) {
     r.seats.push_back({.id = s.id,
                        .name = c.find(s.id)->name,
                        .weight = s.weight,
-                       .connected = s.id == context_.self() || context_.lanes.is_connected(s.id),
+                       .connected = s.id == identity_.id || lanes_.is_connected(s.id),
                        .accused = accused_.contains(s.id),
-                       .refused = context_.lanes.refused(s.id),
+                       .refused = lanes_.refused(s.id),
                        .approves = approval_of(s.id),
                        .is_awaited = core != nullptr && core->is_awaited(s.id)});
   }
-  add_usage(r, c, context_.runner.ledger());
+  add_usage(r, c, runner_.ledger());
   if (core == nullptr) return r;
-  board_.judge(r.seats, own_row(), context_.now());
+  board_.judge(r.seats, own_row(), turn_.loop.now());
   r.stalled_ms = static_cast<std::uint64_t>(progress_.stall() / std::chrono::milliseconds(1));
   r.epoch = core->members().epoch.value();
   r.view = core->view().value();
@@ -355,11 +370,11 @@ client::hotstuff_report hotstuff_cluster::report() const {
 
 /// This member's quota limits the copies that it may write.
 client::links_reply hotstuff_cluster::links() const {
-  client::links_reply all = context_.outside.reports.links();
-  const ledger::charter_member* const self = in_force().find(context_.self());
+  client::links_reply all = reports_.links();
+  const ledger::charter_member* const self = in_force().find(identity_.id);
   if (self == nullptr) return all;
-  const kv::copy_limits limits(context_.state.store(), context_.machine.queues().memory().free_bytes(), 0,
-                               own_quota(context_));
+  const kv::copy_limits limits(state_.store(), memory_.free_bytes(), 0,
+                               own_quota(identity_.id, runner_, state_.store()));
   for (client::link_row& row : all.rows)
     if (row.is_copy && std::ranges::any_of(self->prefixes, [&](const auto& p) { return row.prefix.starts_with(p); }))
       row.limit_bytes = limits.of(row.prefix);
@@ -367,7 +382,7 @@ client::links_reply hotstuff_cluster::links() const {
 }
 
 client::members_reply hotstuff_cluster::members() const {
-  const wire::local_identity& self = context_.options.self;
+  const wire::local_identity& self = identity_;
   client::members_reply all{.cluster = self.cluster,
                             .cluster_name = self.cluster_name,
                             .index = log_index(in_force().serial),
@@ -380,7 +395,7 @@ client::members_reply hotstuff_cluster::members() const {
                         .address = m.address,
                         .client_address = is_self ? self.client_address : "",
                         .leader = m.id() == leader(),
-                        .connected = is_self || context_.lanes.is_connected(m.id()),
+                        .connected = is_self || lanes_.is_connected(m.id()),
                         .incarnation = recorded_for(m.id()),
                         .urls = "https://" + m.address,
                         .client_urls = is_self ? self.client_urls : ""});
@@ -410,11 +425,11 @@ std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> e
   const std::optional<ledger::charter> next = ledger::decode_charter(encoded);
   if (!next) return "this member's version cannot read the charter";
   const auto is_proven = [this](const ledger::charter_member& m) {
-    return m.id() == context_.self() || context_.lanes.is_connected(m.id());
+    return m.id() == identity_.id || lanes_.is_connected(m.id());
   };
   const std::string why =
-      ledger::objection_to_successor(now, *next, driver_.book().chain(), context_.calendar_ms(), is_proven);
-  return why.empty() ? objection_to_level(now, *next, context_) : why;
+      ledger::objection_to_successor(now, *next, driver_.book().chain(), turn_.loop.calendar_ms(), is_proven);
+  return why.empty() ? objection_to_level(now, *next, identity_.id, lanes_, turn_.loop.calendar_ms()) : why;
 }
 
 void hotstuff_cluster::ask_charter(const client::charter_request& r, const credentials_ref& by,
@@ -426,7 +441,7 @@ void hotstuff_cluster::ask_charter(const client::charter_request& r, const crede
          .text = "the charter in force is not known to this member, and its approval does not count yet: " + waits()});
   if (encoded.empty() || (driver_.core() != nullptr && r.approves == charter_now().charter))
     return done({.reply = charter_now()});
-  if (context_.admitted.is_closed())
+  if (turn_.admitted.is_closed())
     return done({.error = request_errc::shutting_down, .text = describe(request_errc::shutting_down)});
   if (const auto tried = ledger::dry_run_in(encoded); !tried.empty()) {
     const std::string why = objection_to_approval(tried);
@@ -437,14 +452,14 @@ void hotstuff_cluster::ask_charter(const client::charter_request& r, const crede
   if (std::string why = objection_to_approval(encoded); !why.empty())
     return done({.error = request_errc::refused, .text = std::move(why)});
   const bool withdraws = asks_to_withdraw(encoded);
-  context_.machine.accounts().guard().audit(
+  machine_.accounts().guard().audit(
       by, {.action = withdraws ? "charter withdraw" : "charter approve",
-           .object = withdraws ? approval_of(context_.self()) : hex_of_bytes(context_.options.keys->hash(encoded))});
+           .object = withdraws ? approval_of(identity_.id) : hex_of_bytes(settings_.keys->hash(encoded))});
   auto answer = [this, done = std::move(done)](request_errc why) {
     done(why == request_errc::none ? charter_answer{.reply = charter_now()}
                                    : charter_answer{.error = why, .text = describe(why)});
   };
-  writes_.add_approval(withdraws ? ledger::withdrawal(in_force().serial + 1, context_.self())
+  writes_.add_approval(withdraws ? ledger::withdrawal(in_force().serial + 1, identity_.id)
                                  : hotstuff::bytes(encoded.begin(), encoded.end()),
                        {deadline, std::move(answer)});
 }

@@ -1,12 +1,24 @@
 #pragma once
 
+#include "consensus/storage/wal.hpp"
 #include "daemon/node/common/members/cluster_view.hpp"
+#include "daemon/node/common/members/peer_registry.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/group/replica_health.hpp"
 #include "daemon/node/group/status_collector.hpp"
+#include "daemon/node/hotstuff/block_runner.hpp"
 #include "daemon/node/hotstuff/health_board.hpp"
+#include "daemon/node/hotstuff/hotstuff_options.hpp"
 #include "daemon/node/hotstuff/hotstuff_snapshots.hpp"
+#include "daemon/node/hotstuff/own_batches.hpp"
+#include "daemon/node/hotstuff/peer_lanes.hpp"
 #include "daemon/node/hotstuff/pledge_board.hpp"
 #include "daemon/node/hotstuff/progress_gauge.hpp"
 #include "daemon/node/hotstuff/receipt_collector.hpp"
+#include "daemon/node/keyspace/state_machine.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/memory_budget.hpp"
+#include "wire/handshake.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -24,8 +36,10 @@ namespace quorumd::node {
 /// another organisation runs it. Belongs to the group's loop.
 class hotstuff_cluster final : public cluster_view, private charter_service, private status_source {
  public:
-  hotstuff_cluster(const hotstuff_context& c, const core_driver& driver, own_writes& writes,
-                   receipt_collector& receipts, const pledge_board& pledges, hotstuff_snapshots& snapshots);
+  hotstuff_cluster(const turn_context& turn, const hotstuff_options& options, const hotstuff_resources& outside,
+                   state_machine& machine, replica_health& health, peer_lanes& lanes, block_runner& runner,
+                   own_batches& batches, const core_driver& driver, own_writes& writes, receipt_collector& receipts,
+                   const pledge_board& pledges, hotstuff_snapshots& snapshots);
 
   /// Announces a new view, epoch or charter, and admits the charter's members.
   void follow();
@@ -39,16 +53,16 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
 
  private:
   [[nodiscard]] term current_term() const override { return term(epoch_.value()); }
-  [[nodiscard]] bool leads() const override { return leader() == context_.self(); }
+  [[nodiscard]] bool leads() const override { return leader() == identity_.id; }
   [[nodiscard]] std::string_view leader_address() const override { return {}; }
   [[nodiscard]] client::status_row own_status() const override;
   void collect_status(status_receiver done) override;
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override { return accused_; }
   [[nodiscard]] calendar_bounds calendar(std::uint64_t own_ms) const override {
-    return status_.calendar(own_ms, context_.now());
+    return status_.calendar(own_ms, turn_.loop.now());
   }
   [[nodiscard]] client::links_reply links() const override;
-  [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }
+  [[nodiscard]] bool has_space() const override { return health_.has_space(); }
   [[nodiscard]] bool reads_await_commit() const override;
   [[nodiscard]] client::members_reply members() const override;
   [[nodiscard]] client::members_reply applied_members() const override { return members(); }
@@ -82,7 +96,19 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   void follow_charter();
   void admit(const std::vector<wire::member>& also);
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const charter_options& settings_;
+  const wire::local_identity& identity_;
+  storage::wal& wal_;
+  peer_registry& streams_;
+  const process_reports& reports_;
+  state_machine& machine_;
+  const applier& state_;
+  memory_budget& memory_;
+  replica_health& health_;
+  peer_lanes& lanes_;
+  block_runner& runner_;
+  own_batches& batches_;
   const core_driver& driver_;
   own_writes& writes_;
   receipt_collector& receipts_;

@@ -21,32 +21,37 @@ hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_resources s, c
     : options_(std::move(o))
     , outside_(std::move(s))
     , health_(turn, outside_, machine, options_.corrupt)
-    , context_{turn, options_, outside_, machine, machine.state_to_change(), health_, log_, lanes_, runner_, batches_}
+    , turn_(turn)
+    , memory_(machine.queues().memory())
     , log_(outside_.wal, *options_.keys, std::move(from.log))
-    , lanes_(context_)
-    , writes_(context_)
+    , lanes_(turn_.loop, outside_.transport, outside_.peers)
+    , writes_(turn_, options_.self.id, options_.waiting_max, outside_.wal, machine.state_to_change(),
+              machine.queues().memory(), runner_)
     , clock_(options_.self.id)
-    , batches_(context_, clock_)
-    , signer_(context_, clock_)
-    , receipts_(context_, writes_, signer_)
-    , runner_(context_.state, std::move(from.ledger), {&batches_, &signer_})
-    , driver_(context_, std::move(from.journal))
-    , pledges_(context_, driver_, clock_)
-    , annex_(context_, driver_, clock_, pledges_)
-    , repair_(context_, driver_, std::move(from.lost))
-    , snapshots_(context_, driver_, repair_, from.snapshot)
-    , cluster_(context_, driver_, writes_, receipts_, pledges_, snapshots_) {
-  context_.queues.set(waits_for::proposal, writes_);
-  context_.queues.set(waits_for::leader, batches_);
-  context_.queues.set(waits_for::signatures, receipts_);
+    , batches_(turn_, options_.self, machine, machine.state_to_change(), machine.pending(), clock_)
+    , signer_(turn_, options_.self.id, *options_.keys, machine.pending(), lanes_, runner_, clock_)
+    , receipts_(turn_, options_.self, *options_.keys, runner_, writes_, signer_)
+    , runner_(machine.state_to_change(), std::move(from.ledger), {&batches_, &signer_})
+    , driver_(turn_, options_, options_.self.id, outside_.transport, log_, lanes_, runner_, batches_,
+              std::move(from.journal))
+    , pledges_(turn_, options_.self.id, *options_.keys, outside_.wal, lanes_, driver_, clock_)
+    , annex_(turn_.loop, options_.self.id, *options_.keys, lanes_, driver_, clock_, pledges_)
+    , repair_(turn_, options_, log_, lanes_, runner_, driver_, std::move(from.lost))
+    , snapshots_(turn_, options_, outside_, machine, health_, log_, lanes_, runner_, batches_, driver_, repair_,
+                 from.snapshot)
+    , cluster_(turn_, options_, outside_, machine, health_, lanes_, runner_, batches_, driver_, writes_, receipts_,
+               pledges_, snapshots_) {
+  turn_.queues.set(waits_for::proposal, writes_);
+  turn_.queues.set(waits_for::leader, batches_);
+  turn_.queues.set(waits_for::signatures, receipts_);
 }
 
 void hotstuff_ordering::start() {
-  for (const group_id group : {chain_group, storage::journal_group}) outside_.wal.attach(group, context_.loop, *this);
-  context_.leader.lost(context_.now());
+  for (const group_id group : {chain_group, storage::journal_group}) outside_.wal.attach(group, turn_.loop, *this);
+  turn_.leader.lost(turn_.loop.now());
   if (runner_.ledger()) repair_.start_from(runner_.ledger()->book);
   cluster_.follow();
-  context_.wake.set();
+  turn_.wake.set();
 }
 
 void hotstuff_ordering::stopped() {
@@ -58,7 +63,7 @@ void hotstuff_ordering::stopped() {
 
 std::uint32_t hotstuff_ordering::begin_turn() {
   driver_.set_time();
-  return context_.clock.count();
+  return turn_.clock.count();
 }
 
 /// A peer's claim that this member was removed means nothing: only the log says that.
@@ -89,8 +94,7 @@ bool hotstuff_ordering::has_room() const {
 
 void hotstuff_ordering::end_input(bool) {
   has_input_ = true;
-  if (!context_.tasks.cancelled())
-    lanes_.serve(*this, driver_.core() != nullptr ? driver_.core()->leader() : node_id());
+  if (!turn_.tasks.cancelled()) lanes_.serve(*this, driver_.core() != nullptr ? driver_.core()->leader() : node_id());
 }
 
 void hotstuff_ordering::handle(node_id from, wire::peer_message& m) {
@@ -109,13 +113,13 @@ void hotstuff_ordering::handle(node_id from, wire::peer_message& m) {
 }
 
 void hotstuff_ordering::take_clock(node_id from, const clock_message& m) {
-  clock_.read(context_.now(), context_.calendar_ms());
+  clock_.read(turn_.loop.now(), turn_.loop.calendar_ms());
   if (m.is_answer) return clock_.answered(from, m.round, m.calendar_ms);
-  lanes_.send({&from, 1}, encode_side(clock_message{true, m.round, context_.calendar_ms()}), wire::traffic::control);
+  lanes_.send({&from, 1}, encode_side(clock_message{true, m.round, turn_.loop.calendar_ms()}), wire::traffic::control);
 }
 
 void hotstuff_ordering::confirm_reads(std::uint64_t number) {
-  context_.stages.reads_asked(number, false);
+  turn_.stages.reads_asked(number, false);
   writes_.add_reads(number);
 }
 
@@ -125,8 +129,7 @@ void hotstuff_ordering::maintain() {
   snapshots_.maintain();
   cluster_.maintain();
   // Another member could stop all puts with a false limit, so only this member's counts.
-  memory_budget& memory = context_.machine.queues().memory();
-  memory.fit_to(context_.options.self.name, memory.heap().limit());
+  memory_.fit_to(options_.self.name, memory_.heap().limit());
   health_.maintain();
 }
 
@@ -136,19 +139,19 @@ void hotstuff_ordering::wal_persisted(group_id group, raft::write_number up_to) 
     driver_.journal_persisted(up_to.value());
   else
     snapshots_.log_persisted();
-  context_.wake.set();
+  turn_.wake.set();
 }
 
 void hotstuff_ordering::wal_failed(const storage::error& e) {
   const bool corrupt = e.code == storage::error_code::corrupt;
-  context_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk,
-                       "the log cannot be written: " + e.message());
+  turn_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk,
+                    "the log cannot be written: " + e.message());
 }
 
 // --- output ---
 
 void hotstuff_ordering::read_clock() {
-  clock_.read(context_.now(), context_.calendar_ms());
+  clock_.read(turn_.loop.now(), turn_.loop.calendar_ms());
   if (!clock_.wants_round()) return;
   std::vector<node_id> asked;
   std::vector<node_id> older;
@@ -162,38 +165,38 @@ void hotstuff_ordering::read_clock() {
 /// its own clock, or when its last one was ahead. Its first batch also tells it that it has caught up.
 coro::time_point hotstuff_ordering::clock_due() const {
   const ledger::book& book = driver_.book();
-  if (book.head_of(context_.self()).sequence == 0) return {};
-  if (book.clock_of(context_.self()) > clock_.now_ms() + ledger::setback_ms) return sent_at_ + clock_spacing;
+  if (book.head_of(options_.self.id).sequence == 0) return {};
+  if (book.clock_of(options_.self.id) > clock_.now_ms() + ledger::setback_ms) return sent_at_ + clock_spacing;
   if (cluster_.wants_probe()) return {};
   const std::uint64_t due_ms =
-      std::min(book.needs_clock_at(context_.self()).value_or(UINT64_MAX),
-               runner_.ledger()->held.next_end(book.clock_of(context_.self())).value_or(UINT64_MAX));
+      std::min(book.needs_clock_at(options_.self.id).value_or(UINT64_MAX),
+               runner_.ledger()->held.next_end(book.clock_of(options_.self.id)).value_or(UINT64_MAX));
   const std::uint64_t left_ms = due_ms - std::min(due_ms, clock_.now_ms());
   constexpr std::uint64_t far_ms = 1000; // an idle group looks again sooner
   if (left_ms > far_ms) return coro::time_point::max();
   return std::max(sent_at_ + clock_spacing,
-                  left_ms == 0 ? coro::time_point() : context_.now() + std::chrono::milliseconds(left_ms));
+                  left_ms == 0 ? coro::time_point() : turn_.loop.now() + std::chrono::milliseconds(left_ms));
 }
 
 /// Without a quorum no batch is signed, so that clients hear that nothing was changed.
 coro::time_point hotstuff_ordering::batch_due() {
   const hotstuff::core* const core = driver_.core();
-  if (core == nullptr || !core->reaches_quorum() || !core->members().seat_of(context_.self()))
+  if (core == nullptr || !core->reaches_quorum() || !core->members().seat_of(options_.self.id))
     return coro::time_point::max();
   read_clock();
   if (const auto until = clock_.waits_until()) return *until;
   if (writes_.has_work()) return batches_.next_at(*core, writes_);
-  const bool is_idle = batches_.empty() && !context_.admitted.is_closed();
+  const bool is_idle = batches_.empty() && !turn_.admitted.is_closed();
   return is_idle ? std::min(clock_due(), annex_.due()) : coro::time_point::max();
 }
 
 bool hotstuff_ordering::send_batch() {
-  if (batch_due() > context_.now() || clock_.waits_until()) return false;
-  const hotstuff::origin_head head = driver_.book().head_of(context_.self());
+  if (batch_due() > turn_.loop.now() || clock_.waits_until()) return false;
+  const hotstuff::origin_head head = driver_.book().head_of(options_.self.id);
   batches_.resend_displaced(*driver_.core(), head);
   auto [body, riders] = writes_.take(annex_.take());
   batches_.send(*driver_.core(), head, std::move(body), std::move(riders));
-  sent_at_ = context_.now();
+  sent_at_ = turn_.loop.now();
   return true;
 }
 
@@ -204,19 +207,19 @@ bool hotstuff_ordering::proceed() {
   driver_.carry_out();
   pledges_.proceed();
   if (driver_.core() != nullptr) annex_.observe();
-  has_input_ = batch_due() <= context_.now();
+  has_input_ = batch_due() <= turn_.loop.now();
   return true;
 }
 
 coro::time_point hotstuff_ordering::writes_due() {
   const coro::time_point due =
       std::min({driver_.due(), batch_due(), pledges_.due(), has_room() ? lanes_.due() : coro::time_point::max()});
-  return due <= context_.now() ? coro::time_point() : due;
+  return due <= turn_.loop.now() ? coro::time_point() : due;
 }
 
 std::uint32_t hotstuff_ordering::idle_ticks() const {
   const bool is_busy = cluster_.asked() || log_.has_unwritten() || snapshots_.is_pulling() || repair_.is_active();
-  return is_busy ? context_.clock.until_next(turn_clock::maintenance_ticks) : UINT32_MAX;
+  return is_busy ? turn_.clock.until_next(turn_clock::maintenance_ticks) : UINT32_MAX;
 }
 
 // --- the end ---
@@ -224,10 +227,10 @@ std::uint32_t hotstuff_ordering::idle_ticks() const {
 ordering::departure hotstuff_ordering::depart() {
   hotstuff::core* const core = driver_.core();
   if (core == nullptr || !core->reaches_quorum()) return {.done = true, .passes_on = false};
-  if (!leaves_by_) leaves_by_ = context_.now() + options_.timeout;
-  const bool hands_over = core->leads() && context_.now() < *leaves_by_;
+  if (!leaves_by_) leaves_by_ = turn_.loop.now() + options_.timeout;
+  const bool hands_over = core->leads() && turn_.loop.now() < *leaves_by_;
   if (hands_over) core->time_out();
-  context_.wake.set();
+  turn_.wake.set();
   return {.done = !hands_over, .passes_on = true};
 }
 

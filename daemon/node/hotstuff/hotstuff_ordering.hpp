@@ -51,7 +51,7 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   std::string raise_level(std::uint16_t) override { return "only a charter raises the level"; }
   void save_commit() override { log_.flush(); }
   void applied() override {}
-  [[nodiscard]] bool has_leader() const override { return context_.leader.known(); }
+  [[nodiscard]] bool has_leader() const override { return turn_.leader.known(); }
   [[nodiscard]] term serving_term() const override { return {}; }
   [[nodiscard]] bool leads_and_is_current() const override { return false; }
 
@@ -72,7 +72,8 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   const hotstuff_options options_;
   const hotstuff_resources outside_;
   replica_health health_;
-  const hotstuff_context context_;
+  const turn_context& turn_;
+  memory_budget& memory_;
   chain_log log_;
   peer_lanes lanes_;
   own_writes writes_;

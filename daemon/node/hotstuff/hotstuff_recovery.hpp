@@ -3,7 +3,7 @@
 #include "consensus/hotstuff/core.hpp"
 #include "daemon/node/hotstuff/chain_log.hpp"
 #include "daemon/node/hotstuff/common_snapshot.hpp"
-#include "daemon/node/hotstuff/hotstuff_context.hpp"
+#include "daemon/node/hotstuff/hotstuff_options.hpp"
 #include "daemon/node/state/recovery/node_recovery.hpp"
 
 #include <memory>

@@ -1,11 +1,23 @@
 #pragma once
 
+#include "consensus/hotstuff/types.hpp"
+#include "consensus/storage/wal.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/group/replica_health.hpp"
+#include "daemon/node/hotstuff/block_runner.hpp"
+#include "daemon/node/hotstuff/chain_log.hpp"
 #include "daemon/node/hotstuff/core_driver.hpp"
+#include "daemon/node/hotstuff/hotstuff_options.hpp"
+#include "daemon/node/hotstuff/own_batches.hpp"
+#include "daemon/node/hotstuff/peer_lanes.hpp"
 #include "daemon/node/hotstuff/snapshot_pull.hpp"
 #include "daemon/node/hotstuff/snapshot_scrub.hpp"
 #include "daemon/node/hotstuff/state_repair.hpp"
 #include "daemon/node/hotstuff/state_saver.hpp"
+#include "daemon/node/keyspace/state_machine.hpp"
+#include "daemon/node/state/applier.hpp"
 #include "daemon/node/state/snapshots/snapshot_copies.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
 
 #include <optional>
 #include <string>
@@ -16,7 +28,9 @@ namespace quorumd::node {
 /// takes backups for clients. The same reports show whether its state is corrupt. Belongs to the group's loop.
 class hotstuff_snapshots final : private snapshot_owner, private snapshot_producer {
  public:
-  hotstuff_snapshots(const hotstuff_context& c, core_driver& driver, state_repair& repair,
+  hotstuff_snapshots(const turn_context& turn, const hotstuff_options& options, const hotstuff_resources& outside,
+                     state_machine& machine, replica_health& health, chain_log& log, peer_lanes& lanes,
+                     block_runner& runner, own_batches& batches, core_driver& driver, state_repair& repair,
                      std::optional<kept_snapshot> newest);
 
   /// Begins the snapshot that the runner waits for. False if there is none, or the last one is still under way.
@@ -48,7 +62,18 @@ class hotstuff_snapshots final : private snapshot_owner, private snapshot_produc
   void pull_if_needed();
   [[nodiscard]] coro::task<void> keep_charter();
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const hotstuff::crypto& keys_;
+  storage::wal& wal_;
+  const snapshot_folder folder_;
+  const snapshot_folder backup_folder_;
+  state_machine& machine_;
+  const applier& state_;
+  replica_health& health_;
+  chain_log& log_;
+  peer_lanes& lanes_;
+  block_runner& runner_;
+  own_batches& batches_;
   core_driver& driver_;
   state_repair& repair_;
   std::optional<kept_snapshot> newest_;

@@ -1,5 +1,8 @@
 #pragma once
 
+#include "consensus/hotstuff/types.hpp"
+#include "coro/loop.hpp"
+#include "daemon/node/hotstuff/peer_lanes.hpp"
 #include "daemon/node/hotstuff/pledge_board.hpp"
 
 #include <cstdint>
@@ -12,9 +15,12 @@ namespace quorumd::node {
 /// core. Belongs to the group's loop.
 class own_annex {
  public:
-  own_annex(const hotstuff_context& c, const core_driver& driver, const cluster_clock& clock,
-            const pledge_board& pledges)
-      : context_(c)
+  own_annex(coro::loop& loop, node_id self, const hotstuff::crypto& keys, peer_lanes& lanes, const core_driver& driver,
+            const cluster_clock& clock, const pledge_board& pledges)
+      : loop_(loop)
+      , self_(self)
+      , keys_(keys)
+      , lanes_(lanes)
       , driver_(driver)
       , clock_(clock)
       , pledges_(pledges) {}
@@ -34,7 +40,10 @@ class own_annex {
   /// From when on this member asks for a new epoch.
   [[nodiscard]] coro::time_point rejoins_from() const;
 
-  const hotstuff_context& context_;
+  coro::loop& loop_;
+  const node_id self_;
+  const hotstuff::crypto& keys_;
+  peer_lanes& lanes_;
   const core_driver& driver_;
   const cluster_clock& clock_;
   const pledge_board& pledges_;

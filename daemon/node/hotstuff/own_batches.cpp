@@ -20,8 +20,13 @@ static_assert(flights_max < hotstuff::lane_window &&
 
 } // namespace
 
-own_batches::own_batches(const hotstuff_context& c, const cluster_clock& clock)
-    : context_(c)
+own_batches::own_batches(const turn_context& turn, const wire::local_identity& identity, state_machine& machine,
+                         const applier& state, pending_table& pending, const cluster_clock& clock)
+    : turn_(turn)
+    , identity_(identity)
+    , machine_(machine)
+    , state_(state)
+    , pending_(pending)
     , clock_(clock)
     , merger_(batch_spacing) {}
 
@@ -35,9 +40,9 @@ coro::time_point own_batches::next_at(const hotstuff::core& core, const own_writ
   std::size_t bytes = 0;
   for (const flight& f : flights_) bytes += f.batch->size();
   if (flights_.size() >= flights_max || bytes >= flying_bytes_max) return coro::time_point::max();
-  merger_.look(context_.now(), waiting.size(), flying_writes());
+  merger_.look(turn_.loop.now(), waiting.size(), flying_writes());
   if (waiting.is_crowded()) return {};
-  if (const coro::time_point until = merger_.until(waiting.size()); until > context_.now()) return until;
+  if (const coro::time_point until = merger_.until(waiting.size()); until > turn_.loop.now()) return until;
   if (flights_.empty() || flights_.back().counted) return {};
   const bool is_in_block = core.own_proposed() == flights_.back().batch->id && !core.awaits_votes();
   if (is_in_block) return {};
@@ -48,10 +53,10 @@ coro::time_point own_batches::next_at(const hotstuff::core& core, const own_writ
 
 hotstuff::batch_ref own_batches::sign(hotstuff::core& core, const hotstuff::origin_head& after,
                                       hotstuff::bytes body) const {
-  hotstuff::batch_ref b = core.signatures().seal({.origin = context_.self(),
+  hotstuff::batch_ref b = core.signatures().seal({.origin = identity_.id,
                                                   .sequence = after.sequence + 1,
                                                   .previous = after.id,
-                                                  .boot = context_.options.self.boot,
+                                                  .boot = identity_.boot,
                                                   .clock_ms = clock_.now_ms(),
                                                   .body = std::move(body)});
   core.submit(b);
@@ -65,8 +70,8 @@ void own_batches::send(hotstuff::core& core, const hotstuff::origin_head& head, 
   const hotstuff::origin_head after =
       follows ? hotstuff::origin_head{flights_.back().batch->sequence, flights_.back().batch->id} : head;
   hotstuff::batch_ref b = sign(core, after, std::move(body));
-  const coro::time_point now = context_.now();
-  group_metrics::put_stages& stages = context_.stages.metrics().put;
+  const coro::time_point now = turn_.loop.now();
+  group_metrics::put_stages& stages = turn_.stages.metrics().put;
   for (const batch_riders::write& w : riders.writes) {
     if (w.received != coro::time_point()) stages.propose.record(now - w.received);
     waiting_ += w.to.sink != nullptr ? 1 : 0;
@@ -85,9 +90,9 @@ void own_batches::counted(const hotstuff::batch& b) {
     displaced_ = true;
     return;
   }
-  next->counted = context_.now();
+  next->counted = turn_.loop.now();
   if (!next->riders.writes.empty())
-    context_.stages.metrics().put.commit.record(*next->counted - next->sent, next->riders.writes.size());
+    turn_.stages.metrics().put.commit.record(*next->counted - next->sent, next->riders.writes.size());
 }
 
 void own_batches::resend_displaced(hotstuff::core& core, const hotstuff::origin_head& head) {
@@ -104,7 +109,7 @@ void own_batches::batch_begins(const hotstuff::batch& b, log_index first, term o
   if (flights_.empty() || flights_.front().batch->id != b.id) return;
   for (batch_riders::write& w : flights_.front().riders.writes) {
     if (w.to.sink != nullptr) {
-      context_.machine.pending().push(first, of, std::exchange(w.to, {}), w.deadline);
+      pending_.push(first, of, std::exchange(w.to, {}), w.deadline);
       --waiting_;
     }
     first = first.next();
@@ -116,13 +121,13 @@ void own_batches::batch_applied(const hotstuff::batch& b) {
   QUORUMD_INVARIANT(flights_.front().counted.has_value(), "only a batch that has counted confirms reads");
   const flight done = std::move(flights_.front());
   flights_.pop_front();
-  const coro::time_point now = context_.now();
-  group_metrics::put_stages& stages = context_.stages.metrics().put;
+  const coro::time_point now = turn_.loop.now();
+  group_metrics::put_stages& stages = turn_.stages.metrics().put;
   if (!done.riders.writes.empty()) stages.apply.record(now - *done.counted, done.riders.writes.size());
   for (const batch_riders::write& w : done.riders.writes)
     if (w.received != coro::time_point()) stages.whole.record(now - w.received);
   merger_.took(now - done.sent);
-  answer_reads(done.riders, context_.state.applied());
+  answer_reads(done.riders, state_.applied());
   if (!done.riders.approver.done) return;
   --waiting_;
   done.riders.approver.done(request_errc::none);
@@ -131,8 +136,8 @@ void own_batches::batch_applied(const hotstuff::batch& b) {
 /// The batch was signed after the reads came, so it follows every write that was acknowledged before them.
 void own_batches::answer_reads(const batch_riders& r, std::optional<log_index> index) const {
   for (std::uint64_t number = r.first_read; number != 0 && number <= r.last_read; ++number) {
-    context_.stages.reads_answered(number, index.has_value(), index.value_or(log_index()), context_.state.applied());
-    context_.machine.reads_confirmed(number, index);
+    turn_.stages.reads_answered(number, index.has_value(), index.value_or(log_index()), state_.applied());
+    machine_.reads_confirmed(number, index);
   }
 }
 
@@ -140,7 +145,7 @@ void own_batches::skipped() {
   end();
   for (const flight& f : std::exchange(flights_, {})) answer_reads(f.riders, std::nullopt);
   displaced_ = false;
-  context_.machine.retry_reads();
+  machine_.retry_reads();
 }
 
 void own_batches::expire(coro::time_point now) {
@@ -148,7 +153,7 @@ void own_batches::expire(coro::time_point now) {
     for (batch_riders::write& w : f.riders.writes) {
       if (w.to.sink == nullptr || w.deadline > now) continue;
       --waiting_;
-      context_.sinks.write_failed(std::exchange(w.to, {}), request_errc::unknown);
+      turn_.sinks.write_failed(std::exchange(w.to, {}), request_errc::unknown);
     }
     if (!f.riders.approver.done || f.riders.approver.deadline > now) continue;
     --waiting_;

@@ -5,7 +5,12 @@
 #include "daemon/node/hotstuff/cluster_clock.hpp"
 #include "daemon/node/hotstuff/own_writes.hpp"
 
+#include "daemon/node/common/requests/pending_table.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/group/batch_merger.hpp"
+#include "daemon/node/keyspace/state_machine.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "wire/handshake.hpp"
 #include <cstddef>
 #include <deque>
 #include <optional>
@@ -16,7 +21,8 @@ namespace quorumd::node {
 /// under way. Belongs to the group's loop.
 class own_batches final : public request_queue, public block_runner::listener {
  public:
-  own_batches(const hotstuff_context& c, const cluster_clock& clock);
+  own_batches(const turn_context& turn, const wire::local_identity& identity, state_machine& machine,
+              const applier& state, pending_table& pending, const cluster_clock& clock);
 
   /// When the next batch may leave. It waits until a block has brought the last one, so that a batch has many commands
   /// and its signature costs each of them little.
@@ -50,7 +56,11 @@ class own_batches final : public request_queue, public block_runner::listener {
   [[nodiscard]] std::size_t flying_writes() const;
   void answer_reads(const batch_riders& r, std::optional<log_index> index) const;
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const wire::local_identity& identity_;
+  state_machine& machine_;
+  const applier& state_;
+  pending_table& pending_;
   const cluster_clock& clock_;
   std::deque<flight> flights_;
   batch_merger merger_;

@@ -25,28 +25,28 @@ std::span<const std::byte> command_in(const write_request& r) {
 
 void own_writes::add(write_request r, std::optional<ledger::signature_request> signatures) {
   const auto c = kv::decode_command(command_in(r));
-  if (!c) return context_.sinks.write_failed(r.to, request_errc::invalid);
+  if (!c) return turn_.sinks.write_failed(r.to, request_errc::invalid);
   if (const std::string_view why = ledger::why_not_offered(c->what); !why.empty())
-    return context_.sinks.write_failed(r.to, request_errc::refused, why);
+    return turn_.sinks.write_failed(r.to, request_errc::refused, why);
   if (r.level >= kv::large_level && !kv::validate(c->what))
-    return context_.sinks.write_failed(r.to, request_errc::too_large,
-                                       "a HotStuff cluster takes at most 1.5 MiB and 128 operations in a request");
-  if (r.grows && !context_.outside.wal.accepting_puts())
-    return context_.sinks.write_failed(r.to, request_errc::no_space, context_.outside.wal.space().message);
-  const memory_budget& memory = context_.machine.queues().memory();
-  if (r.grows && memory.is_full()) return context_.sinks.write_failed(r.to, request_errc::no_space, memory.objection());
+    return turn_.sinks.write_failed(r.to, request_errc::too_large,
+                                    "a HotStuff cluster takes at most 1.5 MiB and 128 operations in a request");
+  if (r.grows && !wal_.accepting_puts())
+    return turn_.sinks.write_failed(r.to, request_errc::no_space, wal_.space().message);
+  const memory_budget& memory = memory_;
+  if (r.grows && memory.is_full()) return turn_.sinks.write_failed(r.to, request_errc::no_space, memory.objection());
   if (r.level == kv::link_level) {
     // The limits of a copy depend on its keys.
-    if (context_.state.is_loading()) return context_.sinks.write_failed(r.to, request_errc::overloaded);
-    const kv::copy_limits limits(context_.state.store(), memory.free_bytes(), waiting_bytes_, own_quota(context_));
+    if (state_.is_loading()) return turn_.sinks.write_failed(r.to, request_errc::overloaded);
+    const kv::copy_limits limits(state_.store(), memory.free_bytes(), waiting_bytes_,
+                                 own_quota(self_, runner_, state_.store()));
     if (const std::string why = limits.objection_to(c->what); !why.empty())
-      return context_.sinks.write_failed(r.to, request_errc::no_space, why);
+      return turn_.sinks.write_failed(r.to, request_errc::no_space, why);
   }
-  if (waiting_.size() >= context_.options.waiting_max)
-    return context_.sinks.write_failed(r.to, request_errc::overloaded);
+  if (waiting_.size() >= waiting_max_) return turn_.sinks.write_failed(r.to, request_errc::overloaded);
   if (c->by) r.command = kv::encode_command(arena_, c->what, c->call);
   if (r.arrival.handed != coro::time_point())
-    context_.stages.metrics().put.inbox.record(context_.stages.turn() - r.arrival.handed);
+    turn_.stages.metrics().put.inbox.record(turn_.stages.turn() - r.arrival.handed);
   waiting_bytes_ += command_in(r).size();
   if (signatures) signatures_.emplace_back(answer_id::of(r.to), std::move(*signatures));
   QUORUMD_INVARIANT(signatures_.size() <= ledger::batch_receipts_max, "one batch can ask for all signatures");
@@ -66,13 +66,13 @@ void own_writes::add_approval(hotstuff::bytes charter, approval_waiter waiter) {
   if (next_.approver.done) return waiter.done(request_errc::overloaded);
   approval_ = std::move(charter);
   next_.approver = std::move(waiter);
-  context_.queues.expect(next_.approver.deadline);
+  turn_.queues.expect(next_.approver.deadline);
 }
 
 void own_writes::fail(const write_request& r, request_errc why, std::string_view detail) {
   waiting_bytes_ -= command_in(r).size();
   if (const auto asked = signatures_for(r); asked != signatures_.end()) signatures_.erase(asked);
-  context_.sinks.write_failed(r.to, why, detail);
+  turn_.sinks.write_failed(r.to, why, detail);
 }
 
 /// An applied command must be answered, so its reply needs room from the beginning.
@@ -82,7 +82,7 @@ write_request* own_writes::next_with_room() {
     if (r->to.sink->gone(r->to)) {
       fail(*r, request_errc::timeout); // nobody hears it
       waiting_.spent(0, true);
-    } else if (r->answers && !room_for_reply(r->to, &context_.state.store(), command_in(*r))) {
+    } else if (r->answers && !room_for_reply(r->to, &state_.store(), command_in(*r))) {
       waiting_.block();
     } else {
       return r;
@@ -116,12 +116,12 @@ std::pair<hotstuff::bytes, batch_riders> own_writes::take(ledger::annex annex) {
       signatures_.erase(asked);
     }
     if (r->answers && r->to.sink != nullptr) {
-      r->to.reserved = room_to_reserve(&context_.state.store(), command);
+      r->to.reserved = room_to_reserve(&state_.store(), command);
       r->to.sink->reserve(r->to);
     }
     bytes += command.size();
     body.commands.push_back(command);
-    r->to.enter(request_stage::commit, context_.stages.turn());
+    r->to.enter(request_stage::commit, turn_.stages.turn());
     riders.writes.push_back({r->to, r->deadline, r->arrival.received});
     kept.push_back(std::move(r->command));
     waiting_.spent(command.size() + queueing_cost + cost_of_room(r->to), true);

@@ -1,8 +1,12 @@
 #pragma once
 
+#include "consensus/storage/wal.hpp"
 #include "daemon/ledger/annex.hpp"
 #include "daemon/node/common/requests/fair_queue.hpp"
-#include "daemon/node/hotstuff/hotstuff_context.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/hotstuff/block_runner.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/memory_budget.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -35,8 +39,15 @@ struct batch_riders {
 /// This member's writes, reads and approval, until they get into a batch. Belongs to the group's loop.
 class own_writes final : public request_queue {
  public:
-  explicit own_writes(const hotstuff_context& c)
-      : context_(c) {}
+  own_writes(const turn_context& turn, node_id self, std::size_t waiting_max, storage::wal& wal, const applier& state,
+             memory_budget& memory, block_runner& runner)
+      : turn_(turn)
+      , self_(self)
+      , waiting_max_(waiting_max)
+      , wal_(wal)
+      , state_(state)
+      , memory_(memory)
+      , runner_(runner) {}
 
   /// Refuses every command that the other members would not vote for. With `signatures`, the batch asks them to sign
   /// the reply.
@@ -64,7 +75,13 @@ class own_writes final : public request_queue {
   [[nodiscard]] write_request* next_with_room();
   void fail(const write_request& r, request_errc why, std::string_view detail = {});
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const node_id self_;
+  const std::size_t waiting_max_;
+  storage::wal& wal_;
+  const applier& state_;
+  memory_budget& memory_;
+  block_runner& runner_;
   fair_queue<write_request> waiting_;
   std::size_t waiting_bytes_ = 0;
   signature_requests signatures_; ///< for some of the waiting writes

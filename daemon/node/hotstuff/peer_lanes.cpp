@@ -29,7 +29,7 @@ void peer_lanes::take(peer_event& e) {
 }
 
 void peer_lanes::serve(handler& h, node_id leader) {
-  coro::time_point now = context_.now();
+  coro::time_point now = loop_.now();
   const coro::time_point until = now + serving_time;
   auto at = lanes_.upper_bound(last_);
   for (std::size_t idle = 0, served = 0; idle < lanes_.size() && served < served_max && now < until && h.has_room();
@@ -47,7 +47,7 @@ void peer_lanes::serve(handler& h, node_id leader) {
       l.next = 0;
     }
     h.handle(at->first, m);
-    const coro::duration took = context_.now() - now;
+    const coro::duration took = loop_.now() - now;
     now += took;
     if (took > costly && at->first != leader) l.rests_until = now + took;
   }
@@ -66,10 +66,10 @@ std::size_t peer_lanes::send(std::span<const node_id> to, std::span<const std::b
   std::ranges::copy(message, chunk.data());
   std::vector<wire::peer_outgoing> all;
   for (const node_id id : to)
-    if (priority == wire::traffic::control || context_.outside.transport.room(id) != 0)
+    if (priority == wire::traffic::control || transport_.room(id) != 0)
       all.push_back({id, wire::hotstuff_message{{chunk, {chunk.data(), message.size()}}, priority}});
   const std::size_t count = all.size();
-  context_.outside.transport.send(all);
+  transport_.send(all);
   return count;
 }
 
@@ -78,7 +78,7 @@ void peer_lanes::refuse(node_id id, const std::string& why) {
   if (!l.up) return;
   l.reset(false);
   ++l.refused;
-  context_.outside.peers.refuse(id, "it has sent what no correct member sends: " + why);
+  streams_.refuse(id, "it has sent what no correct member sends: " + why);
 }
 
 std::vector<node_id> peer_lanes::connected() const {

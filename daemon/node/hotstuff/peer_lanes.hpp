@@ -1,7 +1,9 @@
 #pragma once
 
+#include "coro/loop.hpp"
+#include "daemon/node/common/members/peer_registry.hpp"
 #include "daemon/node/group/peer_event.hpp"
-#include "daemon/node/hotstuff/hotstuff_context.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -24,8 +26,10 @@ class peer_lanes {
     [[nodiscard]] virtual bool has_room() const = 0;
   };
 
-  explicit peer_lanes(const hotstuff_context& c)
-      : context_(c) {}
+  peer_lanes(coro::loop& loop, wire::peer_sender& transport, peer_registry& streams)
+      : loop_(loop)
+      , transport_(transport)
+      , streams_(streams) {}
 
   void take(peer_event& e);
   /// Handles messages for about a millisecond. After a costly one, the sender rests for as long, unless it leads.
@@ -56,7 +60,9 @@ class peer_lanes {
     void reset(bool is_up);
   };
 
-  const hotstuff_context& context_;
+  coro::loop& loop_;
+  wire::peer_sender& transport_;
+  peer_registry& streams_;
   std::map<node_id, lane> lanes_;
   node_id last_; ///< had its turn
 };

@@ -20,13 +20,13 @@ constexpr auto slow_sync = coro::duration(progress_gauge::slow_vote) / 2;
 bool pledge_board::can_vote() const {
   const hotstuff::core* const core = driver_.core();
   return core != nullptr && driver_.book().epoch_end().due_since() && !core->lacks_high() && core->reaches_quorum() &&
-         core->members().seat_of(context_.self()) && !clock_.waits_until() && context_.outside.wal.accepting_puts() &&
-         !context_.admitted.is_closed();
+         core->members().seat_of(self_) && !clock_.waits_until() && wal_.accepting_puts() &&
+         !turn_.admitted.is_closed();
 }
 
 bool pledge_board::hears(node_id member) const {
   const auto found = heard_.find(member);
-  return found != heard_.end() && context_.now() < found->second.at + fresh_for;
+  return found != heard_.end() && turn_.loop.now() < found->second.at + fresh_for;
 }
 
 coro::time_point pledge_board::due() const {
@@ -38,9 +38,9 @@ coro::time_point pledge_board::due() const {
 void pledge_board::proceed() {
   if (awaits_disk_ && driver_.has_synced(tried_at_)) {
     awaits_disk_ = false;
-    if (can_vote() && (context_.now() - tried_at_ < slow_sync || driver_.core()->is_in_certificate())) pledge();
+    if (can_vote() && (turn_.loop.now() - tried_at_ < slow_sync || driver_.core()->is_in_certificate())) pledge();
   }
-  if (context_.now() < due()) return;
+  if (turn_.loop.now() < due()) return;
   tried_for_ = driver_.book().epoch_end().due_since();
   tried_at_ = driver_.try_journal();
   awaits_disk_ = true;
@@ -50,15 +50,14 @@ void pledge_board::pledge() {
   const ledger::book& book = driver_.book();
   const std::vector<hotstuff::seat>& seats = book.anchor().members.seats;
   hotstuff::seat_set reached;
-  for (std::size_t at = 0; at < seats.size(); ++at)
-    reached[at] = seats[at].id == context_.self() || hears(seats[at].id);
+  for (std::size_t at = 0; at < seats.size(); ++at) reached[at] = seats[at].id == self_ || hears(seats[at].id);
   pledge_message m{book.epoch_end().due_since(),
-                   {context_.self(), clock_.now_ms(), static_cast<std::uint16_t>(reached.to_ulong())}};
-  m.given.value = context_.options.keys->sign(ledger::pledge_text(book.chain(), m.since, m.given));
-  heard_[context_.self()] = {m, context_.now()};
-  std::vector<node_id> to = context_.lanes.connected();
-  std::erase_if(to, [this](node_id id) { return !context_.lanes.knows(id, wire::feature_charter_level_10); });
-  context_.lanes.send(to, encode_side(m), wire::traffic::control);
+                   {self_, clock_.now_ms(), static_cast<std::uint16_t>(reached.to_ulong())}};
+  m.given.value = keys_.sign(ledger::pledge_text(book.chain(), m.since, m.given));
+  heard_[self_] = {m, turn_.loop.now()};
+  std::vector<node_id> to = lanes_.connected();
+  std::erase_if(to, [this](node_id id) { return !lanes_.knows(id, wire::feature_charter_level_10); });
+  lanes_.send(to, encode_side(m), wire::traffic::control);
 }
 
 /// The sender may be a block ahead, so its pledge may be for a change that is not due here yet.
@@ -66,7 +65,7 @@ void pledge_board::take(node_id from, pledge_message m) {
   m.given.member = from;
   if (driver_.core() == nullptr || !driver_.book().is_signed(m.given, m.since)) return;
   if (!hears(from)) tried_for_ = {}; // the next pledge names one more member, so it need not wait
-  heard_[from] = {m, context_.now()};
+  heard_[from] = {m, turn_.loop.now()};
 }
 
 /// A pledge may have waited in a socket, so its clock counts too. If clocks differ, the slowest member passes them on.

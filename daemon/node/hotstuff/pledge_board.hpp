@@ -1,6 +1,10 @@
 #pragma once
 
+#include "consensus/hotstuff/types.hpp"
+#include "consensus/storage/wal.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/hotstuff/core_driver.hpp"
+#include "daemon/node/hotstuff/peer_lanes.hpp"
 #include "daemon/node/hotstuff/side_messages.hpp"
 
 #include <map>
@@ -12,8 +16,13 @@ namespace quorumd::node {
 /// so. Pledges travel beside the batches, because large writes would delay them. Belongs to the group's loop.
 class pledge_board {
  public:
-  pledge_board(const hotstuff_context& c, core_driver& driver, const cluster_clock& clock)
-      : context_(c)
+  pledge_board(const turn_context& turn, node_id self, const hotstuff::crypto& keys, storage::wal& wal,
+               peer_lanes& lanes, core_driver& driver, const cluster_clock& clock)
+      : turn_(turn)
+      , self_(self)
+      , keys_(keys)
+      , wal_(wal)
+      , lanes_(lanes)
       , driver_(driver)
       , clock_(clock) {}
 
@@ -37,7 +46,11 @@ class pledge_board {
   /// Whether its pledges arrive. An open stream proves less, because it outlasts a silent link by two timeouts.
   [[nodiscard]] bool hears(node_id member) const;
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const node_id self_;
+  const hotstuff::crypto& keys_;
+  storage::wal& wal_;
+  peer_lanes& lanes_;
   core_driver& driver_;
   const cluster_clock& clock_;
   std::map<node_id, heard_pledge> heard_; ///< with this member's own

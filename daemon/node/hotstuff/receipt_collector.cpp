@@ -28,8 +28,8 @@ admission::refusal receipt_collector::objection_to(const kv::command& c, std::st
     return {request_errc::invalid, "a receipt needs a nonce of 1 to 64 bytes"};
   if (!receipt::is_provable(c))
     return {request_errc::invalid, "receipts are for ranges, puts, deletions and transactions"};
-  if (!context_.runner.ledger()) return {request_errc::not_leader, "this member waits for its first snapshot"};
-  if (context_.runner.ledger()->book.in_force()->level < ledger::pledge_level)
+  if (!runner_.ledger()) return {request_errc::not_leader, "this member waits for its first snapshot"};
+  if (runner_.ledger()->book.in_force()->level < ledger::pledge_level)
     return {request_errc::refused, "receipts need a charter with 'level: 10'. See 'quorumd charter next'"};
   if (const auto* t = std::get_if<kv::txn>(&c);
       t != nullptr && kv::only_reads(*t) && !ledger::why_not_offered(c).empty())
@@ -43,10 +43,10 @@ void receipt_collector::ask(const client::receipt_request& r, const reply_to& as
   const auto c = kv::decode_command(std::as_bytes(std::span(r.command)));
   QUORUMD_INVARIANT(c.has_value(), "the connection has checked the command");
   if (const auto no = objection_to(c->what, r.nonce)) return done(receipt_failure(no.why, no.detail));
-  context_.queues.expect(deadline);
+  turn_.queues.expect(deadline);
   waiting_.add({asker, kv::encode_command(arena_, c->what), r.nonce, deadline, std::move(done)});
   start_waiting();
-  context_.wake.set();
+  turn_.wake.set();
 }
 
 void receipt_collector::start_waiting() {
@@ -67,7 +67,7 @@ void receipt_collector::start(flight f) {
                   .grows = may_grow(what),
                   .puts = count_puts(what),
                   .level = kv::needed_level(what, {})};
-  if (const auto no = context_.admitted.objection_to(w)) return failed(w.to, no.why, no.detail);
+  if (const auto no = turn_.admitted.objection_to(w)) return failed(w.to, no.why, no.detail);
   writes_.add(std::move(w), ledger::signature_request{.ticket = ticket, .nonce = kept.nonce});
 }
 
@@ -85,11 +85,11 @@ void receipt_collector::wrote(const reply_to& to, const kv::result<kv::reply>& r
   const wire::shared_bytes encoded = kv::encode_result(arena_, r);
   std::string outcome(reinterpret_cast<const char*>(encoded.bytes.data()), encoded.bytes.size());
   if (!r) return finish(found, {.reply = {std::move(outcome), {}}});
-  auto said = signer_.sign(context_.self(), std::as_const(f.command).payload(), f.nonce, *r);
+  auto said = signer_.sign(identity_.id, std::as_const(f.command).payload(), f.nonce, *r);
   if (!said) return finish(found, receipt_failure(request_errc::unknown, no_signatures));
-  const ledger::book& book = context_.runner.ledger()->book;
+  const ledger::book& book = runner_.ledger()->book;
   execution& e = f.executed.emplace(std::move(outcome), std::move(*said), book.in_force(), book.former_charters());
-  f.early.insert_or_assign(context_.self(), e.said.own);
+  f.early.insert_or_assign(identity_.id, e.said.own);
   for (const auto& [member, s] : std::exchange(f.early, {})) add_share(e, member, s);
   finish_if_proved(found);
 }
@@ -108,7 +108,7 @@ void receipt_collector::add_share(execution& e, node_id from, const receipt::sha
   if (m == nullptr) return;
   const auto seat = static_cast<std::size_t>(m - e.charter->members.data());
   if (std::ranges::contains(e.valid, seat, &receipt::seat_share::seat)) return;
-  if (from == context_.self() || context_.options.keys->verify(m->key, e.said.covered.text_at(s.unix_ms), s.value))
+  if (from == identity_.id || keys_.verify(m->key, e.said.covered.text_at(s.unix_ms), s.value))
     e.valid.push_back({seat, s});
 }
 
@@ -129,7 +129,7 @@ void receipt_collector::finish(flights::iterator f, const receipt_answer& a) {
   const receipt_receiver done = std::move(f->second.done);
   flights_.erase(f);
   done(a);
-  if (waiting_.size() != 0) context_.wake.set();
+  if (waiting_.size() != 0) turn_.wake.set();
 }
 
 /// Before its execution, a request in flight expires in the queue that holds its command.

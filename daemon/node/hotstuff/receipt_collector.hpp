@@ -1,8 +1,12 @@
 #pragma once
 
+#include "consensus/hotstuff/types.hpp"
 #include "daemon/node/common/members/member_answer.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/hotstuff/block_runner.hpp"
 #include "daemon/node/hotstuff/own_writes.hpp"
 #include "daemon/node/hotstuff/receipt_signer.hpp"
+#include "wire/handshake.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -19,11 +23,15 @@ namespace quorumd::node {
 /// their replies. Belongs to the group's loop.
 class receipt_collector final : public request_queue, private reply_sink {
  public:
-  receipt_collector(const hotstuff_context& c, own_writes& writes, receipt_signer& signer)
-      : context_(c)
+  receipt_collector(const turn_context& turn, const wire::local_identity& identity, const hotstuff::crypto& keys,
+                    block_runner& runner, own_writes& writes, receipt_signer& signer)
+      : turn_(turn)
+      , identity_(identity)
+      , keys_(keys)
+      , runner_(runner)
       , writes_(writes)
       , signer_(signer)
-      , next_ticket_(c.options.self.boot.value()) {}
+      , next_ticket_(identity.boot.value()) {}
 
   void ask(const client::receipt_request& r, const reply_to& asker, coro::time_point deadline, receipt_receiver done);
   void take(node_id from, const receipt_share& s);
@@ -67,7 +75,10 @@ class receipt_collector final : public request_queue, private reply_sink {
   void finish_if_proved(flights::iterator f);
   void finish(flights::iterator f, const receipt_answer& a);
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const wire::local_identity& identity_;
+  const hotstuff::crypto& keys_;
+  block_runner& runner_;
   own_writes& writes_;
   receipt_signer& signer_;
   fair_queue<flight> waiting_;

@@ -23,14 +23,14 @@ constexpr std::uint64_t awaited_ms = 120'000;
 
 std::optional<receipt_signer::signed_reply> receipt_signer::sign(node_id origin, std::span<const std::byte> command,
                                                                  std::string_view nonce, const kv::reply& reply) {
-  const ledger::book& book = context_.runner.ledger()->book;
+  const ledger::book& book = runner_.ledger()->book;
   const ledger::charter& in_force = *book.in_force();
   const ledger::charter_member* const asked = in_force.find(origin);
   const auto c = kv::decode_command(command);
   // A session could repeat a command, and get the reply of its first execution.
   if (in_force.level < ledger::pledge_level || asked == nullptr || !c || c->call || !receipt::is_provable(c->what))
     return std::nullopt;
-  const hotstuff::crypto& keys = *context_.options.keys;
+  const hotstuff::crypto& keys = keys_;
   signed_reply out;
   out.statement = receipt::statement_of({book.last_epoch().value(), asked->name, nonce}, c->what, reply);
   out.covered = receipt::subject::of(keys, in_force, out.statement);
@@ -40,23 +40,23 @@ std::optional<receipt_signer::signed_reply> receipt_signer::sign(node_id origin,
 }
 
 std::uint64_t receipt_signer::now_ms() {
-  clock_.read(context_.now(), context_.calendar_ms());
-  return clock_.waits_until() || clock_.now_ms() == 0 ? context_.calendar_ms() : clock_.now_ms();
+  clock_.read(turn_.loop.now(), turn_.loop.calendar_ms());
+  return clock_.waits_until() || clock_.now_ms() == 0 ? turn_.loop.calendar_ms() : clock_.now_ms();
 }
 
 void receipt_signer::batch_begins(const hotstuff::batch& b, log_index first, term of) {
-  if (b.origin == context_.self() || !context_.admitted.corrupt().empty()) return;
+  if (b.origin == self_ || !turn_.admitted.corrupt().empty()) return;
   ledger::annex a = ledger::annex_in(b.body);
   if (a.receipts.empty() || b.clock_ms + awaited_ms < now_ms()) return;
   const ledger::batch_body body = ledger::parse_body(b.body).value_or(ledger::batch_body());
-  const ledger::book& book = context_.runner.ledger()->book;
+  const ledger::book& book = runner_.ledger()->book;
   if (std::exchange(block_, book.height()) != block_) spent_.clear();
   std::erase_if(recent_, [&](const auto& each) { return book.in_force()->find(each.first) == nullptr; });
   origin_ = b.origin;
   jobs_.clear();
   for (ledger::signature_request& r : a.receipts) {
     if (r.command >= body.commands.size()) break;
-    context_.machine.pending().push(first + r.command, of, {.sink = this, .id = jobs_.size()}, coro::time_point::max());
+    pending_.push(first + r.command, of, {.sink = this, .id = jobs_.size()}, coro::time_point::max());
     const std::span<const std::byte> command = body.commands[r.command];
     jobs_.push_back({std::move(r), command});
   }
@@ -81,7 +81,7 @@ void receipt_signer::stream_began(node_id member) const {
 }
 
 void receipt_signer::send(node_id to, const receipt_share& s) const {
-  context_.lanes.send({&to, 1}, encode_side(s), wire::traffic::control);
+  lanes_.send({&to, 1}, encode_side(s), wire::traffic::control);
 }
 
 } // namespace quorumd::node

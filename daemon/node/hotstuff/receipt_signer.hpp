@@ -1,9 +1,12 @@
 #pragma once
 
+#include "consensus/hotstuff/types.hpp"
 #include "daemon/ledger/annex.hpp"
+#include "daemon/node/common/requests/pending_table.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/hotstuff/block_runner.hpp"
 #include "daemon/node/hotstuff/cluster_clock.hpp"
-#include "daemon/node/hotstuff/hotstuff_context.hpp"
+#include "daemon/node/hotstuff/peer_lanes.hpp"
 #include "daemon/node/hotstuff/side_messages.hpp"
 
 #include <cstddef>
@@ -27,8 +30,14 @@ class receipt_signer final : public block_runner::listener, private reply_sink {
     receipt::share own;
   };
 
-  receipt_signer(const hotstuff_context& c, cluster_clock& clock)
-      : context_(c)
+  receipt_signer(const turn_context& turn, node_id self, const hotstuff::crypto& keys, pending_table& pending,
+                 peer_lanes& lanes, block_runner& runner, cluster_clock& clock)
+      : turn_(turn)
+      , self_(self)
+      , keys_(keys)
+      , pending_(pending)
+      , lanes_(lanes)
+      , runner_(runner)
       , clock_(clock) {}
 
   /// Signs the command that the runner is executing. Nothing: no receipt can be made for it.
@@ -59,7 +68,12 @@ class receipt_signer final : public block_runner::listener, private reply_sink {
   [[nodiscard]] std::uint64_t now_ms();
   void send(node_id to, const receipt_share& s) const;
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const node_id self_;
+  const hotstuff::crypto& keys_;
+  pending_table& pending_;
+  peer_lanes& lanes_;
+  block_runner& runner_;
   cluster_clock& clock_;
   node_id origin_; ///< its batch runs
   std::vector<job> jobs_;

@@ -21,11 +21,10 @@ constexpr auto loan_time = std::chrono::seconds(30);
 void snapshot_pull::begin(const vouched_snapshot& v, std::optional<member_progress> own) {
   QUORUMD_INVARIANT(!busy_, "a member pulls one snapshot at a time");
   if (v.sources.empty()) return;
-  const auto& [source, file_bytes] =
-      v.sources[(context_.options.self.boot.value() / 2 + attempts_++) % v.sources.size()];
-  patience_ = context_.options.timeout * (2 << std::min<std::size_t>(failures_ / v.sources.size(), 5));
+  const auto& [source, file_bytes] = v.sources[(identity_.boot.value() / 2 + attempts_++) % v.sources.size()];
+  patience_ = timeout_ * (2 << std::min<std::size_t>(failures_ / v.sources.size(), 5));
   busy_ = true;
-  context_.tasks.spawn(run({source, {v.summary, file_bytes}, std::move(own)}));
+  turn_.tasks.spawn(run({source, {v.summary, file_bytes}, std::move(own)}));
 }
 
 void snapshot_pull::take(node_id from, snapshot_piece p) {
@@ -36,17 +35,16 @@ void snapshot_pull::take(node_id from, snapshot_piece p) {
 }
 
 void snapshot_pull::maintain() {
-  if (!awaited_ || awaited_->bytes ||
-      (context_.now() < awaited_->until && context_.lanes.is_connected(awaited_->source)))
+  if (!awaited_ || awaited_->bytes || (turn_.loop.now() < awaited_->until && lanes_.is_connected(awaited_->source)))
     return;
   awaited_->bytes.emplace();
   came_.set();
 }
 
 coro::task<storage::result<void>> snapshot_pull::receive(attempt* a) {
-  const snapshot_place& place = context_.outside.snapshots;
+  const snapshot_place& place = folder_.place;
   const snapshot_summary& s = a->wanted.summary;
-  a->file = context_.leftovers().shared(
+  a->file = folder_.leftovers.shared(
       std::make_unique<snapshot_transfer>(place, plain_mark(s.height.value(), s.epoch.value()), a->wanted.file_bytes));
   auto create = [&]() -> storage::result<void> {
     // The files of two members differ, so no transfer continues another.
@@ -55,19 +53,19 @@ coro::task<storage::result<void>> snapshot_pull::receive(attempt* a) {
       return removed.error();
     return a->file->open();
   };
-  auto created = co_await context_.on_worker(std::move(create));
+  auto created = co_await folder_.on_worker(std::move(create));
   if (!created) co_return created.error();
   // A source must also keep up a rate. Otherwise a liar could stretch the transfer for hours.
-  coro::time_point until = context_.now() + patience_;
+  coro::time_point until = turn_.loop.now() + patience_;
   for (std::uint64_t offset = 0; offset < a->wanted.file_bytes; until += patience_ / pieces_a_patience) {
-    awaited_ = {a->source, {s.height, offset}, std::min(until, context_.now() + patience_)};
-    context_.lanes.send({&a->source, 1}, encode_side(awaited_->of), wire::traffic::control);
+    awaited_ = {a->source, {s.height, offset}, std::min(until, turn_.loop.now() + patience_)};
+    lanes_.send({&a->source, 1}, encode_side(awaited_->of), wire::traffic::control);
     while (!awaited_->bytes) co_await came_.wait();
     const hotstuff::bytes piece = std::move(*std::exchange(awaited_, std::nullopt)->bytes);
     if (piece.size() != std::min<std::uint64_t>(snapshot_piece_bytes, a->wanted.file_bytes - offset))
       co_return storage::error(storage::error_code::not_found, {}, "a piece did not come in time");
     auto store = [&] { return a->file->write(offset, piece); };
-    auto written = co_await context_.on_worker(std::move(store));
+    auto written = co_await folder_.on_worker(std::move(store));
     if (!written) co_return written;
     offset += piece.size();
   }
@@ -76,14 +74,14 @@ coro::task<storage::result<void>> snapshot_pull::receive(attempt* a) {
 
 coro::task<storage::result<void>> snapshot_pull::verify_and_install(attempt* a) {
   auto seal = [&] { return a->file->seal(); };
-  auto sealed = co_await context_.on_worker(std::move(seal));
+  auto sealed = co_await folder_.on_worker(std::move(seal));
   if (!sealed) co_return sealed.error();
-  const snapshot_place& place = context_.outside.snapshots;
-  const auto verifier = context_.leftovers().shared(std::make_unique<digest_verifier>(
-      place.files, *context_.options.keys, context_.options.store, a->wanted.summary, a->own ? &*a->own : nullptr));
+  const snapshot_place& place = folder_.place;
+  const auto verifier = folder_.leftovers.shared(std::make_unique<digest_verifier>(
+      place.files, keys_, store_options_, a->wanted.summary, a->own ? &*a->own : nullptr));
   for (storage::result<bool> more = true; *more;) {
     auto verify = [&] { return a->file->verify_on(*verifier, read_slice_bytes); };
-    more = co_await context_.on_worker(std::move(verify));
+    more = co_await folder_.on_worker(std::move(verify));
     if (!more) co_return more.error();
   }
   auto publish = [&] {
@@ -91,13 +89,12 @@ coro::task<storage::result<void>> snapshot_pull::verify_and_install(attempt* a) 
     if (done) (void)storage::remove_snapshots_below(place.files, place.directory, place.group, a->file->mark().index);
     return done;
   };
-  auto published = co_await context_.on_worker(std::move(publish));
+  auto published = co_await folder_.on_worker(std::move(publish));
   if (published && a->own) owner_.install(verifier->take_state(), a->wanted);
   if (published && !a->own) owner_.replaced(a->wanted);
-  if (!published || !context_.state.is_loading()) co_return published;
-  context_.wake.set();
-  auto whole =
-      co_await load_state(*a->file, context_.options.store, read_slice_bytes, context_.leftovers(), context_.fatal);
+  if (!published || !state_.is_loading()) co_return published;
+  turn_.wake.set();
+  auto whole = co_await load_state(*a->file, store_options_, read_slice_bytes, folder_.leftovers, turn_.fatal);
   if (whole) owner_.complete(std::move(*whole));
   co_return published;
 }
@@ -109,18 +106,18 @@ coro::task<void> snapshot_pull::run(attempt a) {
     failures_ = 0;
   } else {
     ++failures_;
-    context_.observer.ordering_trouble("the snapshot of another member is useless, so the next member is asked: " +
-                                       got.error().message());
-    co_await context_.loop.timers().sleep_for(context_.options.timeout / 4);
+    turn_.observer.ordering_trouble("the snapshot of another member is useless, so the next member is asked: " +
+                                    got.error().message());
+    co_await turn_.loop.timers().sleep_for(timeout_ / 4);
   }
   busy_ = false;
-  context_.wake.set();
+  turn_.wake.set();
 }
 
 void snapshot_lender::take(node_id from, const piece_request& r) {
   loan& l = loans_[from];
-  l.asked = context_.now();
-  if (context_.outside.transport.room(from) != 0 && !std::exchange(l.busy, true)) context_.tasks.spawn(serve(from, r));
+  l.asked = turn_.loop.now();
+  if (transport_.room(from) != 0 && !std::exchange(l.busy, true)) turn_.tasks.spawn(serve(from, r));
 }
 
 coro::task<void> snapshot_lender::serve(node_id to, piece_request r) {
@@ -130,7 +127,7 @@ coro::task<void> snapshot_lender::serve(node_id to, piece_request r) {
   };
   std::unique_ptr<storage::snapshot_reader> opened;
   auto read = [&] {
-    const snapshot_place& place = context_.outside.snapshots;
+    const snapshot_place& place = folder_.place;
     if (r.offset == 0 || !is_wanted(earlier.get())) // the earlier file may have been damaged
       if (auto newest = storage::open_newest_snapshot(place.files, place.directory, place.group))
         opened = std::move(*newest);
@@ -140,18 +137,18 @@ coro::task<void> snapshot_lender::serve(node_id to, piece_request r) {
     piece.resize(got ? *got : 0);
     return piece;
   };
-  hotstuff::bytes piece = co_await context_.on_worker(std::move(read));
+  hotstuff::bytes piece = co_await folder_.on_worker(std::move(read));
   loan& l = loans_[to];
   l.busy = false;
-  if (opened) l.file = context_.leftovers().shared(std::move(opened));
-  snapshot_traffic& sent = context_.stages.metrics().snapshots_sent;
+  if (opened) l.file = folder_.leftovers.shared(std::move(opened));
+  snapshot_traffic& sent = turn_.stages.metrics().snapshots_sent;
   sent.file_bytes += piece.size();
   sent.wire_bytes += piece.size();
-  context_.lanes.send({&to, 1}, encode_side(snapshot_piece{r, std::move(piece)}), wire::traffic::bulk);
+  lanes_.send({&to, 1}, encode_side(snapshot_piece{r, std::move(piece)}), wire::traffic::bulk);
 }
 
 void snapshot_lender::maintain() {
-  std::erase_if(loans_, [&](const auto& l) { return !l.second.busy && context_.now() - l.second.asked > loan_time; });
+  std::erase_if(loans_, [&](const auto& l) { return !l.second.busy && turn_.loop.now() - l.second.asked > loan_time; });
 }
 
 } // namespace quorumd::node

@@ -1,7 +1,13 @@
 #pragma once
 
+#include "consensus/hotstuff/types.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/hotstuff/peer_lanes.hpp"
 #include "daemon/node/hotstuff/report_board.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
+#include "wire/handshake.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstddef>
 #include <map>
@@ -15,10 +21,19 @@ namespace quorumd::node {
 /// Belongs to the group's loop.
 class snapshot_pull {
  public:
-  snapshot_pull(const hotstuff_context& c, snapshot_owner& owner)
-      : context_(c)
+  snapshot_pull(const turn_context& turn, const wire::local_identity& identity, const hotstuff::crypto& keys,
+                hotstuff::millis timeout, const kv::options& store_options, const snapshot_folder& folder,
+                const applier& state, peer_lanes& lanes, snapshot_owner& owner)
+      : turn_(turn)
+      , identity_(identity)
+      , keys_(keys)
+      , timeout_(timeout)
+      , store_options_(store_options)
+      , folder_(folder)
+      , state_(state)
+      , lanes_(lanes)
       , owner_(owner)
-      , came_(c.loop) {}
+      , came_(turn.loop) {}
 
   [[nodiscard]] bool busy() const { return busy_; }
   /// Tries the next of its sources. Without `own`, it only replaces this member's damaged file.
@@ -45,7 +60,14 @@ class snapshot_pull {
   [[nodiscard]] coro::task<storage::result<void>> receive(attempt* a);
   [[nodiscard]] coro::task<storage::result<void>> verify_and_install(attempt* a);
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const wire::local_identity& identity_;
+  const hotstuff::crypto& keys_;
+  const hotstuff::millis timeout_;
+  const kv::options& store_options_;
+  const snapshot_folder& folder_;
+  const applier& state_;
+  peer_lanes& lanes_;
   snapshot_owner& owner_;
   coro::event came_;
   std::optional<awaited> awaited_;
@@ -58,8 +80,12 @@ class snapshot_pull {
 /// Serves the pieces of this member's snapshot. A member that has begun keeps its file when a newer one replaces it.
 class snapshot_lender {
  public:
-  explicit snapshot_lender(const hotstuff_context& c)
-      : context_(c) {}
+  snapshot_lender(const turn_context& turn, const snapshot_folder& folder, wire::peer_sender& transport,
+                  peer_lanes& lanes)
+      : turn_(turn)
+      , folder_(folder)
+      , transport_(transport)
+      , lanes_(lanes) {}
 
   /// Each member gets one piece at a time.
   void take(node_id from, const piece_request& r);
@@ -74,7 +100,10 @@ class snapshot_lender {
   };
   [[nodiscard]] coro::task<void> serve(node_id to, piece_request r);
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const snapshot_folder& folder_;
+  wire::peer_sender& transport_;
+  peer_lanes& lanes_;
   std::map<node_id, loan> loans_;
 };
 

@@ -1,6 +1,8 @@
 #pragma once
 
-#include "daemon/node/hotstuff/hotstuff_context.hpp"
+#include "consensus/hotstuff/types.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
 
 namespace quorumd::node {
 
@@ -8,9 +10,10 @@ namespace quorumd::node {
 /// cluster keeps one snapshot for months, in which all its copies could decay. Belongs to the group's loop.
 class snapshot_scrub {
  public:
-  explicit snapshot_scrub(const hotstuff_context& c)
-      : context_(c)
-      , checked_at_(c.now()) {}
+  snapshot_scrub(const turn_context& turn, const snapshot_folder& folder)
+      : turn_(turn)
+      , folder_(folder)
+      , checked_at_(turn.loop.now()) {}
 
   void check_soon() { is_wanted_ = true; }
   /// The disk should have a snapshot of that height, or a later one.
@@ -21,7 +24,8 @@ class snapshot_scrub {
  private:
   [[nodiscard]] coro::task<void> run(hotstuff::block_height newest);
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const snapshot_folder& folder_;
   coro::time_point checked_at_;
   hotstuff::block_height damaged_;
   bool is_wanted_ = false;

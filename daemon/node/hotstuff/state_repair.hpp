@@ -1,8 +1,13 @@
 #pragma once
 
 #include "consensus/hotstuff/fetch_plan.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/hotstuff/block_runner.hpp"
+#include "daemon/node/hotstuff/chain_log.hpp"
 #include "daemon/node/hotstuff/core_driver.hpp"
+#include "daemon/node/hotstuff/hotstuff_options.hpp"
 #include "daemon/node/hotstuff/hotstuff_recovery.hpp"
+#include "daemon/node/hotstuff/peer_lanes.hpp"
 
 #include <cstddef>
 #include <map>
@@ -17,7 +22,8 @@ namespace quorumd::node {
 /// the journal, so the member keeps every promise. Belongs to the group's loop.
 class state_repair final : private hotstuff::application {
  public:
-  state_repair(const hotstuff_context& c, core_driver& driver, std::optional<lost_state> lost);
+  state_repair(const turn_context& turn, const charter_options& settings, chain_log& log, peer_lanes& lanes,
+               block_runner& runner, core_driver& driver, std::optional<lost_state> lost);
 
   [[nodiscard]] bool is_active() const { return lost_.has_value(); }
   /// For the operator. Only while it is active.
@@ -47,7 +53,11 @@ class state_repair final : private hotstuff::application {
   [[nodiscard]] bool add(const hotstuff::chain& c);
   void finish();
 
-  const hotstuff_context& context_;
+  const turn_context& turn_;
+  const charter_options& settings_;
+  chain_log& log_;
+  peer_lanes& lanes_;
+  block_runner& runner_;
   core_driver& driver_;
   std::optional<lost_state> lost_;
   std::optional<ledger::book> book_;

@@ -12,10 +12,10 @@ void state_saver::begin(storage::snapshot_info info, const ledger_state* ledger)
   QUORUMD_INVARIANT(!busy_, "a saver writes one snapshot at a time");
   busy_ = true;
   abandoned_ = false;
-  source_.emplace(context_.state, ledger, &context_.machine.queues().memory().spared());
+  source_.emplace(state_, ledger, &memory_.spared());
   std::optional<content_digest> sum;
-  if (ledger != nullptr) sum.emplace(*context_.options.keys, ledger->book.in_force()->level);
-  context_.tasks.spawn(run(std::move(info), std::move(sum)));
+  if (ledger != nullptr) sum.emplace(keys_, ledger->book.in_force()->level);
+  turn_.tasks.spawn(run(std::move(info), std::move(sum)));
 }
 
 void state_saver::abandon() {
@@ -27,44 +27,47 @@ void state_saver::abandon() {
 void state_saver::discard() {
   if (busy_ || !saved_) return;
   busy_ = true;
-  context_.tasks.spawn(remove(std::exchange(saved_, {})));
+  turn_.tasks.spawn(remove(std::exchange(saved_, {})));
 }
 
 coro::task<void> state_saver::remove(log_index last) {
-  auto job = [&] { return storage::remove_snapshots_below(place_.files, place_.directory, place_.group, last.next()); };
-  const auto removed = co_await context_.on_worker(std::move(job));
+  auto job = [&] {
+    return storage::remove_snapshots_below(folder_.place.files, folder_.place.directory, folder_.place.group,
+                                           last.next());
+  };
+  const auto removed = co_await folder_.on_worker(std::move(job));
   busy_ = false;
-  if (!removed) context_.observer.snapshot_failed("an old snapshot stays: " + removed.error().message());
+  if (!removed) turn_.observer.snapshot_failed("an old snapshot stays: " + removed.error().message());
 }
 
 bool state_saver::hurries() const {
-  return busy_ && context_.machine.queues().memory().hurries_snapshots();
+  return busy_ && memory_.hurries_snapshots();
 }
 
 coro::task<storage::result<void>> state_saver::write(storage::snapshot_writer* to, content_digest* sum) {
   while (source_ && !source_->done()) {
-    const coro::time_point begun = context_.now();
-    source_->next(block_, context_.options.slice_bytes);
-    context_.stages.metrics().snapshot_slice.record(context_.now() - begun);
-    context_.loop.worked(source_->visits());
+    const coro::time_point begun = turn_.loop.now();
+    source_->next(block_, slice_bytes_);
+    turn_.stages.metrics().snapshot_slice.record(turn_.loop.now() - begun);
+    turn_.loop.worked(source_->visits());
     if (hurries()) {
       to->hurry();
-      context_.wake.set(); // for the entries that wait for this progress
+      turn_.wake.set(); // for the entries that wait for this progress
     }
     auto append = [to, sum, block = block_.bytes()]() -> storage::result<void> {
       if (sum != nullptr) (void)sum->add(block);
       return block.empty() ? storage::result<void>() : to->append(block);
     };
-    auto appended = co_await context_.on_worker(std::move(append));
+    auto appended = co_await folder_.on_worker(std::move(append));
     if (!appended) co_return appended.error();
-    co_await pace_.after_piece(block_.bytes().size(), context_.now() - begun);
+    co_await pace_.after_piece(block_.bytes().size(), turn_.loop.now() - begun);
   }
   co_return storage::result<void>();
 }
 
 coro::task<void> state_saver::run(storage::snapshot_info info, std::optional<content_digest> sum) {
-  auto create = [&] { return storage::snapshot_writer::create(place_.files, place_.directory, info); };
-  auto writer = co_await context_.on_worker(std::move(create));
+  auto create = [&] { return storage::snapshot_writer::create(folder_.place.files, folder_.place.directory, info); };
+  auto writer = co_await folder_.on_worker(std::move(create));
   const bool is_common = sum.has_value();
   storage::result<void> written;
   if (writer)
@@ -72,7 +75,7 @@ coro::task<void> state_saver::run(storage::snapshot_info info, std::optional<con
   else
     written = writer.error();
   source_.reset();
-  while (written && !abandoned_ && is_common && context_.log.durable().value() < info.mark.index.value())
+  while (written && !abandoned_ && is_common && log_.durable().value() < info.mark.index.value())
     co_await changed_.wait();
   auto finish = [&, wanted = !abandoned_]() -> storage::result<kept_snapshot> {
     const auto file = writer ? std::move(*writer) : nullptr;
@@ -80,18 +83,18 @@ coro::task<void> state_saver::run(storage::snapshot_info info, std::optional<con
     if (!wanted) return kept_snapshot();
     const auto published = file->finish();
     if (!published) return published.error();
-    (void)storage::remove_snapshots_below(place_.files, place_.directory, place_.group,
+    (void)storage::remove_snapshots_below(folder_.place.files, folder_.place.directory, folder_.place.group,
                                           info.mark.index); // the next one tries again
     return kept_snapshot{sum ? sum->finish(info.mark) : snapshot_summary(), published->bytes};
   };
-  const auto kept = co_await context_.on_worker(std::move(finish));
+  const auto kept = co_await folder_.on_worker(std::move(finish));
   busy_ = false;
   if (kept) saved_ = std::max(saved_, info.mark.index);
-  if (!kept) context_.observer.snapshot_failed(kept.error().message());
-  if (!kept && kept.error().code == storage::error_code::no_space) context_.outside.wal.report_no_space(kept.error());
+  if (!kept) turn_.observer.snapshot_failed(kept.error().message());
+  if (!kept && kept.error().code == storage::error_code::no_space) wal_.report_no_space(kept.error());
   if (!abandoned_) last_failure_ = kept ? "" : kept.error().message();
   if (!abandoned_ && kept && is_common) owner_.taken(*kept);
-  context_.wake.set();
+  turn_.wake.set();
 }
 
 } // namespace quorumd::node

@@ -1,7 +1,13 @@
 #pragma once
 
+#include "consensus/hotstuff/types.hpp"
+#include "consensus/storage/wal.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/hotstuff/chain_log.hpp"
 #include "daemon/node/hotstuff/common_snapshot.hpp"
-#include "daemon/node/hotstuff/hotstuff_context.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/memory_budget.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 
 #include <optional>
@@ -12,12 +18,20 @@ namespace quorumd::node {
 /// Writes one snapshot at a time while the state goes on, and removes the older ones. Belongs to the group's loop.
 class state_saver {
  public:
-  state_saver(const hotstuff_context& c, const snapshot_place& place, snapshot_pace& pace, snapshot_owner& owner)
-      : context_(c)
-      , place_(place)
+  state_saver(const turn_context& turn, const hotstuff::crypto& keys, std::size_t slice_bytes, storage::wal& wal,
+              const snapshot_folder& folder, applier& state, memory_budget& memory, chain_log& log, snapshot_pace& pace,
+              snapshot_owner& owner)
+      : turn_(turn)
+      , keys_(keys)
+      , slice_bytes_(slice_bytes)
+      , wal_(wal)
+      , folder_(folder)
+      , state_(state)
+      , memory_(memory)
+      , log_(log)
       , pace_(pace)
       , owner_(owner)
-      , changed_(c.loop) {}
+      , changed_(turn.loop) {}
 
   [[nodiscard]] bool busy() const { return busy_; }
   /// Why the last snapshot failed; empty if it did not.
@@ -37,8 +51,14 @@ class state_saver {
   [[nodiscard]] coro::task<storage::result<void>> write(storage::snapshot_writer* to, content_digest* sum);
   [[nodiscard]] coro::task<void> remove(log_index last);
 
-  const hotstuff_context& context_;
-  const snapshot_place& place_;
+  const turn_context& turn_;
+  const hotstuff::crypto& keys_;
+  const std::size_t slice_bytes_;
+  storage::wal& wal_;
+  const snapshot_folder& folder_;
+  applier& state_;
+  memory_budget& memory_;
+  chain_log& log_;
   snapshot_pace& pace_;
   snapshot_owner& owner_;
   std::string last_failure_;

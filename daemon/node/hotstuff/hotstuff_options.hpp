@@ -1,31 +1,18 @@
 #pragma once
 
-#include "consensus/storage/wal.hpp"
-#include "coro/worker.hpp"
 #include "daemon/ledger/charter.hpp"
 #include "daemon/node/common/members/peer_registry.hpp"
-#include "daemon/node/common/turn_context.hpp"
-#include "daemon/node/group/replica_health.hpp"
-#include "daemon/node/keyspace/state_machine.hpp"
-#include "daemon/node/state/snapshots/disposal.hpp"
+#include "daemon/node/group/replica_resources.hpp"
 #include "daemon/node/state/snapshots/snapshot_place.hpp"
-#include "daemon/protocol/links.hpp"
 #include "wire/handshake.hpp"
-#include "wire/peer_sender.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace quorumd::node {
-
-class block_runner;
-class chain_log;
-class own_batches;
-class peer_lanes;
 
 /// The settings that only a HotStuff member has.
 struct charter_options {
@@ -49,29 +36,6 @@ struct hotstuff_options : charter_options {
 struct hotstuff_resources : replica_resources {
   snapshot_place backups;
   peer_registry& peers;
-};
-
-/// A hotstuff_ordering lends this to its parts.
-struct hotstuff_context : turn_context {
-  const hotstuff_options& options;
-  const hotstuff_resources& outside;
-  state_machine& machine;
-  applier& state;
-  replica_health& health;
-  chain_log& log;
-  peer_lanes& lanes;
-  block_runner& runner;
-  own_batches& batches;
-
-  [[nodiscard]] node_id self() const { return options.self.id; }
-  [[nodiscard]] coro::time_point now() const { return loop.now(); }
-  [[nodiscard]] std::uint64_t calendar_ms() const { return loop.timers().the_clock().calendar_ms(); }
-  [[nodiscard]] disposal leftovers() const { return {loop, outside.snapshot_worker, tasks}; }
-  /// Runs a job that touches snapshot files.
-  template <class F>
-  [[nodiscard]] auto on_worker(F job) const {
-    return coro::run_on(outside.snapshot_worker, loop, std::move(job));
-  }
 };
 
 [[nodiscard]] inline std::vector<wire::member> members_of(const ledger::charter& c) {
