@@ -29,8 +29,8 @@ std::vector<std::string> split(std::string_view text) {
 
 template <class Spec, class T>
 complaint take_number(const Spec& spec, settings& to, std::string_view text, std::optional<T> value,
-                      std::string (*why_not)(std::string_view)) {
-  if (!value) return unlike(spec, text, why_not(text));
+                      std::string (*hint)(std::string_view)) {
+  if (!value) return unlike(spec, text, hint(text));
   if (*value < spec.low || *value > spec.high) return unlike(spec, text);
   spec.at(to) = *value;
   return std::nullopt;
@@ -39,7 +39,7 @@ complaint take_number(const Spec& spec, settings& to, std::string_view text, std
 complaint take_size(const size_value& spec, settings& to, std::string_view text) {
   const auto value = parse_size(text);
   if (value && *value % spec.multiple_of != 0) return unlike(spec, text);
-  return take_number(spec, to, text, value, why_no_size);
+  return take_number(spec, to, text, value, size_hint);
 }
 
 complaint take_address(const address_value& spec, settings& to, std::string_view text) {
@@ -109,9 +109,9 @@ std::string default_text(const value_spec& value) {
 complaint assign(const value_spec& value, settings& to, std::string_view text) {
   return std::visit(
       overloaded{
-          [&](const duration_value& v) { return take_number(v, to, text, parse_duration(text), why_no_duration); },
+          [&](const duration_value& v) { return take_number(v, to, text, parse_duration(text), duration_hint); },
           [&](const size_value& v) { return take_size(v, to, text); },
-          [&](const count_value& v) { return take_number(v, to, text, parse_count(text), why_no_count); },
+          [&](const count_value& v) { return take_number(v, to, text, parse_count(text), count_hint); },
           [&](const name_value& v) { return take_name(v, to, text); },
           [&](const path_value& v) { return take_path(v, to, text); },
           [&](const address_value& v) { return take_address(v, to, text); },

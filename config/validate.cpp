@@ -8,9 +8,11 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <format>
 #include <map>
 #include <string_view>
 #include <system_error>
+#include <utility>
 
 namespace quorumd::config {
 namespace {
@@ -252,11 +254,11 @@ class checker {
   void link() {
     const link_settings& l = s_.link;
     std::vector<std::string> all = l.reads;
-    const std::string of_reads = objection_to_prefixes(all);
-    rule(of_reads.empty(), {"link.reads"}, of_reads);
     all.insert(all.end(), l.writes.begin(), l.writes.end());
-    const std::string of_all = objection_to_prefixes(all);
-    rule(!of_reads.empty() || of_all.empty(), {"link.writes", "link.reads"}, of_all);
+    if (const auto of_reads = objection_to_prefixes(l.reads))
+      rule(false, {"link.reads"}, of_reads->message());
+    else if (const auto of_all = objection_to_prefixes(all))
+      rule(false, {"link.writes", "link.reads"}, of_all->message());
     rule(all.empty() || !l.endpoints.empty(), {l.reads.empty() ? "link.writes" : "link.reads", "link.endpoints"},
          "expected link.endpoints beside it, got none");
     rule(!all.empty() || l.endpoints.empty(), {"link.endpoints", "link.reads", "link.writes"},
@@ -563,20 +565,33 @@ void fit_to_volume(settings& s, const provenance& from, std::uint64_t volume_byt
   s.runtime.derived_history |= s.history.bytes_max != history;
 }
 
-std::string objection_to_prefixes(std::span<const std::string> all) {
-  constexpr std::size_t prefixes_max = 16; // each takes a connection to both clusters
-  if (all.size() > prefixes_max) return "expected at most 16 prefixes, got " + std::to_string(all.size());
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    if (!can_be_copied(all[i]))
-      return "expected a prefix of 1 to 128 bytes that does not overlap quorumd-link/, got " + in_quotes(all[i]);
-    if (all[i].find_first_of(" \t\n,") != std::string::npos)
-      return "expected a prefix without spaces and commas, got " + in_quotes(all[i]);
-    for (const std::string& earlier : all.first(i))
-      if (overlap(earlier, all[i]))
-        return "expected prefixes that do not overlap, because each key has one source, got " + in_quotes(earlier) +
-               " and " + in_quotes(all[i]);
+std::string bad_prefixes::message() const {
+  const std::string first = in_quotes(culprits.front());
+  switch (is) {
+  case kind::too_many:
+    return std::format("expected at most 16 prefixes, got {}", culprits.size());
+  case kind::cannot_be_copied:
+    return std::format("expected a prefix of 1 to 128 bytes that does not overlap quorumd-link/, got {}", first);
+  case kind::has_separator:
+    return std::format("expected a prefix without spaces and commas, got {}", first);
+  case kind::overlap:
+    return std::format("expected prefixes that do not overlap, because each key has one source, got {} and {}", first,
+                       in_quotes(culprits.back()));
   }
-  return {};
+  std::unreachable();
+}
+
+std::optional<bad_prefixes> objection_to_prefixes(std::span<const std::string> all) {
+  using kind = bad_prefixes::kind;
+  constexpr std::size_t prefixes_max = 16; // each takes a connection to both clusters
+  if (all.size() > prefixes_max) return bad_prefixes{kind::too_many, {all.begin(), all.end()}};
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (!can_be_copied(all[i])) return bad_prefixes{kind::cannot_be_copied, {all[i]}};
+    if (all[i].find_first_of(" \t\n,") != std::string::npos) return bad_prefixes{kind::has_separator, {all[i]}};
+    for (const std::string& earlier : all.first(i))
+      if (overlap(earlier, all[i])) return bad_prefixes{kind::overlap, {earlier, all[i]}};
+  }
+  return std::nullopt;
 }
 
 std::vector<std::string> warnings(const settings& s) {

@@ -3,8 +3,10 @@
 #include "config/config.hpp"
 #include "config/yaml_tree.hpp"
 
+#include <cstdint>
 #include <initializer_list>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -40,9 +42,16 @@ void fit_to_memory(settings& s, const provenance& from);
 /// Likewise, the sizes of the log, for a data directory on a volume below 2 GiB. 0: its size is unknown.
 void fit_to_volume(settings& s, const provenance& from, std::uint64_t volume_bytes);
 
-/// The reason why a link cannot have these prefixes, as `expected …, got …`; empty if it can. They are those of both
-/// directions.
-[[nodiscard]] std::string objection_to_prefixes(std::span<const std::string> all);
+struct bad_prefixes {
+  enum class kind : std::uint8_t { too_many, cannot_be_copied, has_separator, overlap };
+  kind is;
+  std::vector<std::string> culprits;
+
+  /// `expected …, got …`
+  [[nodiscard]] std::string message() const;
+};
+/// Nothing if a link can have these prefixes. They are those of both directions.
+[[nodiscard]] std::optional<bad_prefixes> objection_to_prefixes(std::span<const std::string> all);
 
 /// Lists settings that are allowed and probably mistakes, in one or two sentences each.
 [[nodiscard]] std::vector<std::string> warnings(const settings& s);

@@ -137,7 +137,7 @@ std::optional<bool> parse_switch(std::string_view text) {
   return std::nullopt;
 }
 
-std::string why_no_duration(std::string_view text) {
+std::string duration_hint(std::string_view text) {
   while (const auto q = take_quantity(text)) {
     if (text.starts_with(',')) return std::string(comma_reason);
     if (q->word.empty()) return text.empty() ? "the unit (ms, s, m, h or d) is missing" : "";
@@ -148,7 +148,7 @@ std::string why_no_duration(std::string_view text) {
   return {};
 }
 
-std::string why_no_size(std::string_view text) {
+std::string size_hint(std::string_view text) {
   const auto q = take_quantity(text);
   if (!q) return {};
   if (text.starts_with(',')) return std::string(comma_reason);
@@ -165,7 +165,7 @@ std::string why_no_size(std::string_view text) {
   return q->decimals.empty() ? "" : "that is not a whole number of bytes";
 }
 
-std::string why_no_count(std::string_view text) {
+std::string count_hint(std::string_view text) {
   std::string digits;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (is_digit(text[i]))

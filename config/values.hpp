@@ -20,11 +20,11 @@ namespace quorumd::config {
 /// Reads `true`, `yes`, `on`, `false`, `no` or `off`, also with capitals.
 [[nodiscard]] std::optional<bool> parse_switch(std::string_view text);
 
-/// The reason why the parser above refuses the text, and the right spelling, for the end of a message. Empty if the
-/// text gives no clue.
-[[nodiscard]] std::string why_no_duration(std::string_view text);
-[[nodiscard]] std::string why_no_size(std::string_view text);
-[[nodiscard]] std::string why_no_count(std::string_view text);
+/// The right spelling of a text that the parser above has refused, for the end of a message. Empty if the text gives no
+/// clue.
+[[nodiscard]] std::string duration_hint(std::string_view text);
+[[nodiscard]] std::string size_hint(std::string_view text);
+[[nodiscard]] std::string count_hint(std::string_view text);
 
 /// Writes text that the parsers above can read, in the largest unit that divides the value.
 [[nodiscard]] std::string format_duration(std::chrono::milliseconds value);

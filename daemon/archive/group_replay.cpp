@@ -32,8 +32,8 @@ void group_replay::add(node::applier::tenant_store t) {
 
 void group_replay::drain(node::applier& state) {
   constexpr std::size_t slice = 1 << 20;
-  while (!state.idle() && state.why_stopped().empty()) state.proceed(slice);
-  if (!state.why_stopped().empty()) why_stopped_ = state.why_stopped();
+  while (!state.idle() && !state.stopped_at()) state.proceed(slice);
+  if (state.stopped_at()) stopped_ = failure{failure::kind::version, state.stopped_at()->message()};
   while (state.store().compact_step(slice)) {
   }
 }
@@ -103,7 +103,7 @@ result<> group_replay::apply(const entry& e) {
   next_.push_back(e);
   queues_.take(next_);
   drain(root_);
-  if (!why_stopped_.empty()) return failure{failure::kind::version, why_stopped_};
+  if (stopped_) return *stopped_;
   queues_.look();
   info_.mark.index = e.index();
   info_.mark.term = e.term();

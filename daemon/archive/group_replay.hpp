@@ -8,6 +8,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 
 namespace quorumd::archive {
 
@@ -60,7 +61,7 @@ class group_replay final : private node::apply_queues::owner {
   std::map<kv::keyspace_id, std::unique_ptr<node::applier>> tenants_;
   std::vector<entry> next_;
   std::map<log_index, std::uint64_t> hashes_; ///< the member's
-  std::string why_stopped_;
+  std::optional<failure> stopped_;
   kv::unix_seconds newest_s_ = 0; ///< in the snapshot
   stamp_order stamps_;
   std::uint64_t entries_ = 0;

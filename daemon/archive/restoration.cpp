@@ -96,7 +96,7 @@ coro::task<result<restored>> restoration::run() {
       found = co_await reach_furthest(**found);
   }
   if (!found) co_return found.error();
-  if (!*found) co_return with_good_time(why_no_chain());
+  if (!*found) co_return with_good_time(missing_chain());
   co_return finish(**found);
 }
 
@@ -161,7 +161,7 @@ coro::task<restoration::found_chain> restoration::follow(std::optional<point_id>
   }
 }
 
-failure restoration::why_no_chain() const {
+failure restoration::missing_chain() const {
   if (!damage_.empty()) {
     failure first = damage_.front();
     if (first.is == failure::kind::damaged)

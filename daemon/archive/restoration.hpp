@@ -60,7 +60,7 @@ class restoration {
   [[nodiscard]] coro::task<result<>> replay(object_name piece);
   [[nodiscard]] std::vector<client::log_position> reached() const;
   [[nodiscard]] restored finish(const chain& c);
-  [[nodiscard]] failure why_no_chain() const;
+  [[nodiscard]] failure missing_chain() const;
   [[nodiscard]] failure with_good_time(failure why) const;
 
   const history_folder folder_;

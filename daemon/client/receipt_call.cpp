@@ -6,6 +6,7 @@
 #include "daemon/receipt/verify.hpp"
 
 #include <cstring>
+#include <format>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -19,15 +20,6 @@ std::string draw_nonce(coro::entropy& entropy) {
   std::string nonce(16, ' ');
   for (char& c : nonce) c = letters[entropy.next() % letters.size()];
   return nonce;
-}
-
-/// Empty if the receipt says what the member has answered.
-std::string objection_to_receipt(std::string_view document, const kv::command& c, std::string_view nonce,
-                                 const kv::reply& reply) {
-  const auto proved = receipt::verify(receipt::standard_verifier(), document, std::nullopt);
-  if (!proved) return proved.error().text;
-  const bool fits = proved->statement == receipt::statement_of({proved->epoch, proved->origin, nonce}, c, reply);
-  return fits ? "" : "it is about another request or reply";
 }
 
 } // namespace
@@ -50,8 +42,11 @@ coro::task<call_result> call_with_receipt(client* c, coro::entropy* entropy, con
   const auto outcome = kv::decode_result({kept.data, given->outcome.size()});
   if (!outcome) co_return failure("the server sent a malformed answer");
   if (!*outcome) co_return call_error(request_errc::store, c->endpoint(), outcome->error().message(), outcome->error());
-  if (const std::string why = objection_to_receipt(given->receipt, *command, nonce, **outcome); !why.empty())
-    co_return failure("the member has sent a false receipt: " + why);
+  const auto proved = receipt::verify(receipt::standard_verifier(), given->receipt, std::nullopt);
+  if (!proved ||
+      proved->statement != receipt::statement_of({proved->epoch, proved->origin, nonce}, *command, **outcome))
+    co_return failure(std::format("the member has sent a false receipt: {}",
+                                  proved ? "it is about another request or reply" : proved.error().text));
   *receipt = std::move(given->receipt);
   co_return client_answer{{answer->reply.id, **outcome}, kept.chunk};
 }

@@ -123,10 +123,10 @@ condition failing_disk(const std::string& member, std::string text) {
           .commands = {"journalctl -k -n 50"}};
 }
 
-std::string why_unready(const client::status_row& own) {
+std::optional<condition> unreadiness_of(const client::status_row& own) {
   for (const condition& c : conditions_of_member(own))
-    if (kind_of(c).fails_readiness) return c.title + ". " + c.text;
-  return {};
+    if (kind_of(c).fails_readiness) return c;
+  return std::nullopt;
 }
 
 } // namespace quorumd::health

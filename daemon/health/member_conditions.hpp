@@ -3,6 +3,7 @@
 #include "daemon/health/catalog.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,7 +13,7 @@ namespace quorumd::health {
 [[nodiscard]] std::vector<condition> conditions_of_member(const client::status_row& r);
 /// `text` says how the disk fails.
 [[nodiscard]] condition failing_disk(const std::string& member, std::string text);
-/// Why the member fails a readiness probe even if it can serve a read; empty if it does not.
-[[nodiscard]] std::string why_unready(const client::status_row& own);
+/// The condition by which the member fails a readiness probe even if it can serve a read.
+[[nodiscard]] std::optional<condition> unreadiness_of(const client::status_row& own);
 
 } // namespace quorumd::health

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -159,12 +160,29 @@ void fields(auto& f, is<keyspaces_reply> auto& m) {
   f("total", m.total);
 }
 
-/// Why this cannot be the name of a new keyspace; empty if it can. A name is a label of DNS in lower case.
-[[nodiscard]] std::string objection_to_keyspace_name(std::string_view name);
-/// Why no connection can select this keyspace; empty if one can. As above, but `default` is valid.
-[[nodiscard]] std::string objection_to_selecting(std::string_view name);
-/// Why a keyspace cannot have these settings; empty if it can.
-[[nodiscard]] std::string objection_to(const keyspace_settings& s);
+/// The rule that the name or the settings of a keyspace break.
+struct keyspace_flaw {
+  enum class kind : std::uint8_t {
+    reserved_name,
+    name_length,
+    name_characters,
+    name_ends,
+    small_quota,
+    many_certificates,
+    certificate_length,
+    certificate_characters,
+    repeated_certificate,
+  };
+  kind is;
+  std::string certificate{}; ///< the repeated one
+
+  [[nodiscard]] std::string message() const;
+};
+/// Nothing if a new keyspace can have this name, which is a label of DNS in lower case.
+[[nodiscard]] std::optional<keyspace_flaw> objection_to_keyspace_name(std::string_view name);
+/// Nothing if a connection can select this keyspace. As above, but `default` is valid.
+[[nodiscard]] std::optional<keyspace_flaw> objection_to_selecting(std::string_view name);
+[[nodiscard]] std::optional<keyspace_flaw> objection_to(const keyspace_settings& s);
 
 /// The first bytes of a connection to this keyspace; empty for `default` and for an empty name.
 [[nodiscard]] std::string greeting_for_keyspace(std::string_view name);

@@ -31,7 +31,7 @@ chartered_store::chartered_store(node::loaded_snapshot from)
 void chartered_store::run(std::size_t slice) {
   while (runner_.proceed() || !state_.idle()) {
     (void)state_.proceed(slice);
-    QUORUMD_INVARIANT(state_.why_stopped().empty(), "the applier executes every valid batch");
+    QUORUMD_INVARIANT(!state_.stopped_at(), "the applier executes every valid batch");
   }
   (void)state_.store().compact_step(slice);
   sinks_.flush();

@@ -66,8 +66,8 @@ bool is_in_its_keyspace(node::keyspace& space, const keyspace_pass& pass, const 
   if (pass.has_certificate() && space.accounts().view().is_blind())
     fail_early(space, to, node::request_errc::not_leader,
                "a witness does not know the keyspace of a certificate; ask another member");
-  else if (const char* const why = pass.why_misplaced())
-    fail_early(space, to, node::request_errc::refused, why);
+  else if (const auto why = pass.misplacement())
+    fail_early(space, to, node::request_errc::refused, describe(*why));
   else
     return true;
   return false;

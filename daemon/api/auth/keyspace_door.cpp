@@ -9,7 +9,7 @@ namespace quorumd::api {
 /// A stranger gets the same answer whether the keyspace exists or not.
 keyspace_door::refusal keyspace_door::unknown(const std::string& name) const {
   if (default_.self().by_charter) return {.text = "a HotStuff cluster has only one keyspace, 'default'"};
-  if (!client::objection_to_keyspace_name(name).empty())
+  if (client::objection_to_keyspace_name(name))
     return {.text = "the keyspace's name is invalid: it must be one label of DNS in lower case"};
   if (!default_.auth().known() || (directory_ != nullptr && !directory_->is_complete()))
     return {wire::request_errc::overloaded,
@@ -42,8 +42,8 @@ std::optional<keyspace_door::refusal> keyspace_door::objection_to(const selectio
   const bool is_default = s.name == client::default_keyspace;
   if (is_default && who.listed_by)
     return refusal{.text = "a keyspace has listed the client's certificate, so 'default' does not admit it"};
-  if (const char* const doubt = directory_ != nullptr ? rules().doubt_about(who, is_default) : nullptr)
-    return refusal{wire::request_errc::overloaded, doubt};
+  if (const auto doubt = directory_ != nullptr ? rules().doubt_about(who, is_default) : std::nullopt)
+    return refusal{wire::request_errc::overloaded, describe(*doubt)};
   return std::nullopt;
 }
 
@@ -79,8 +79,8 @@ keyspace_door::decision keyspace_door::decide(const arrival& a, bool knows_claim
   }
   const auto found = directory_ != nullptr ? directory_->find(s.name) : std::nullopt;
   if (!found || !keyspace_pass::admits(*found, who)) return unknown(s.name);
-  if (const char* const doubt = keyspace_pass::doubt_about_claim(*directory_, *found->host, who))
-    return refusal{wire::request_errc::overloaded, doubt};
+  if (const auto doubt = keyspace_pass::doubt_about_claim(*directory_, *found->host, who))
+    return refusal{wire::request_errc::overloaded, describe(*doubt)};
   // The keyspace has no users now. If it gets some, the connection ends, but a request may be faster.
   if (may_be_listed && !who.listed_by && !who.is_unclaimed) e.is_foreign = true;
   auto slot = a.is_admin ? member_budget::tenant_slot() : budget_.connect(found->host->keyspace_id(), found->settings);

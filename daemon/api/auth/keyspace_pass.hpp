@@ -3,7 +3,6 @@
 #include "daemon/api/auth/route_rules.hpp"
 #include "daemon/api/budget/budget.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
-#include "wire/request_error.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -27,9 +26,9 @@ class keyspace_pass {
   /// Whether the keyspace admits the client. If only its authentication does, its users decide about each request.
   [[nodiscard]] static bool admits(const node::keyspace_directory::listing& l, const holder& who);
 
-  /// Why the certificate must not name a user of the tenant: another keyspace may have claimed it. Null if it may.
-  [[nodiscard]] static const char* doubt_about_claim(const node::keyspace_directory& d,
-                                                     const node::keyspace_host& tenant, const holder& who);
+  /// Why the certificate must not name a user of the tenant: another keyspace may have claimed it. Nothing if it may.
+  [[nodiscard]] static std::optional<route_fault>
+  doubt_about_claim(const node::keyspace_directory& d, const node::keyspace_host& tenant, const holder& who);
 
   /// A null `tenant` means `default`.
   keyspace_pass(const route_rules& rules, std::shared_ptr<const node::cluster_routes> selected_by,
@@ -44,16 +43,12 @@ class keyspace_pass {
   keyspace_pass(const keyspace_pass&) = delete;
   keyspace_pass& operator=(const keyspace_pass&) = delete;
 
-  /// Why the connection must end; null if it may continue. Cheap while the catalog does not change.
-  [[nodiscard]] const char* objection();
-  struct refusal {
-    wire::request_errc code = wire::request_errc::refused;
-    const char* text = nullptr; ///< null: the request may go on
-  };
+  /// Why the connection must end; nothing if it may continue. Cheap while the catalog does not change.
+  [[nodiscard]] std::optional<route_fault> objection();
   /// A closed `default` keeps its connections, because health, metrics and joins are `for_all`.
-  [[nodiscard]] refusal objection_to_request(bool for_all);
-  /// Why a new connection of this client would not get its keyspace; null if it would. From any loop.
-  [[nodiscard]] const char* why_misplaced() const;
+  [[nodiscard]] std::optional<route_fault> objection_to_request(bool for_all);
+  /// Why a new connection of this client would not get its keyspace; nothing if it would. From any loop.
+  [[nodiscard]] std::optional<route_fault> misplacement() const;
 
   /// Whether a keyspace may list the certificate without this member's knowledge. No keyspace lists one before all
   /// members know that there are keyspaces (node::certificate_claims).
@@ -70,11 +65,11 @@ class keyspace_pass {
   [[nodiscard]] std::uint64_t changes() const {
     return rules_.routes.changes() + (tenant_ || holder_.encrypted ? rules_.directory.changes() : 0);
   }
-  [[nodiscard]] const char* closure() const {
-    return closure_ != nullptr && !rules_.by_default.auth().needs_users() ? closure_ : nullptr;
+  [[nodiscard]] std::optional<route_fault> closure() const {
+    return closure_ && !rules_.by_default.auth().needs_users() ? closure_ : std::nullopt;
   }
-  [[nodiscard]] const char* judge();
-  [[nodiscard]] const char* why_moved() const;
+  [[nodiscard]] std::optional<route_fault> judge();
+  [[nodiscard]] std::optional<route_fault> route_change() const;
 
   const route_rules rules_;
   const std::shared_ptr<const node::cluster_routes> selected_by_;
@@ -82,11 +77,11 @@ class keyspace_pass {
   const holder holder_;
   const std::shared_ptr<node::keyspace_host> tenant_;
   const member_budget::tenant_slot slot_;
-  std::uint64_t seen_ = 0;        ///< changes() at the last judgement
-  bool by_users_ = false;         ///< only the keyspace's authentication admits the client
-  const char* closure_ = nullptr; ///< see route_rules::closure_for()
-  bool was_admitted_ = false;     ///< `default` has been open to the client
-  const char* ended_ = nullptr;
+  std::uint64_t seen_ = 0;             ///< changes() at the last judgement
+  bool by_users_ = false;              ///< only the keyspace's authentication admits the client
+  std::optional<route_fault> closure_; ///< see route_rules::closure_for()
+  bool was_admitted_ = false;          ///< `default` has been open to the client
+  std::optional<route_fault> ended_;
 };
 
 } // namespace quorumd::api

@@ -37,7 +37,7 @@ bool access_control::is_within_level(std::uint64_t id, const kv::any_request& wh
 
 bool access_control::may_write(const kv::command& c) const {
   if (session_.options.admin && !kv::decide(*session_.options.admin, &c)) return false;
-  return !session_.pass || session_.pass->objection_to_request(false).text == nullptr;
+  return !session_.pass || !session_.pass->objection_to_request(false);
 }
 
 } // namespace quorumd::api

@@ -6,6 +6,7 @@
 #include "daemon/api/session/session_context.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -37,8 +38,10 @@ class access_control {
   [[nodiscard]] bool is_within_level(std::uint64_t id, const kv::any_request& what) const;
   /// Whether the connection may write the command. It sends no refusal.
   [[nodiscard]] bool may_write(const kv::command& c) const;
-  /// Why the connection may no longer use its keyspace; null if it may.
-  [[nodiscard]] const char* eviction() const { return session_.pass ? session_.pass->objection() : nullptr; }
+  /// Why the connection may no longer use its keyspace; nothing if it may.
+  [[nodiscard]] std::optional<route_fault> eviction() const {
+    return session_.pass ? session_.pass->objection() : std::nullopt;
+  }
 
  private:
   void examine(const node::credentials_ref& by);

@@ -85,9 +85,12 @@ bool admission_control::buffer(reservation& held, std::size_t more, bool is_rene
 bool admission_control::keyspace_admits(std::uint64_t id, bool for_all) const {
   session_.loop.assert_here();
   if (!session_.pass) return true;
-  const keyspace_pass::refusal no = session_.pass->objection_to_request(for_all);
-  if (no.text != nullptr) session_.protocol->refuse(id, no.code, no.text);
-  return no.text == nullptr;
+  const auto no = session_.pass->objection_to_request(for_all);
+  if (!no) return true;
+  const bool others_may_know = no == route_fault::admission_unknown;
+  session_.protocol->refuse(id, others_may_know ? node::request_errc::not_leader : node::request_errc::refused,
+                            describe(*no));
+  return false;
 }
 
 bool admission_control::take_slot(reservation& into, std::uint64_t id, bool urgent, bool for_all) {

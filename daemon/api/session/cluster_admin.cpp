@@ -13,14 +13,14 @@
 namespace quorumd::api {
 namespace {
 
-/// Why the keyspace lacks a service that `default` has in a Raft cluster.
-const char* why_missing(const node::admin_services& s, const char* with_hotstuff) {
+/// Says that the keyspace lacks a service that `default` has in a Raft cluster.
+const char* missing_service_text(const node::admin_services& s, const char* with_hotstuff) {
   return s.charter != nullptr ? with_hotstuff
                               : "this request is about the whole cluster, so only the keyspace 'default' takes it";
 }
 
 node::member_answer no_member_service(const node::admin_services& s, const char* with_hotstuff) {
-  return {.error = wire::request_errc::refused, .text = why_missing(s, with_hotstuff), .reply = {}};
+  return {.error = wire::request_errc::refused, .text = missing_service_text(s, with_hotstuff), .reply = {}};
 }
 
 } // namespace
@@ -70,7 +70,8 @@ void cluster_admin::ask_member(const client::member_question& q, coro::time_poin
                                node::relayed_receiver done) const {
   if (services_.members != nullptr) return services_.members->ask_member(q, deadline, std::move(done));
   done(client::client_error{.code = wire::request_errc::refused,
-                            .text = why_missing(services_, "a HotStuff member answers only its own operators")});
+                            .text =
+                                missing_service_text(services_, "a HotStuff member answers only its own operators")});
 }
 
 void cluster_admin::ask_charter(const client::charter_request& r, coro::time_point deadline,
@@ -97,7 +98,7 @@ void cluster_admin::ask_keyspaces(const client::keyspace_request& r, coro::time_
                                   node::keyspaces_receiver done) const {
   if (services_.keyspaces != nullptr) return services_.keyspaces->ask(r, by_, deadline, std::move(done));
   done({.error = wire::request_errc::refused,
-        .text = why_missing(services_, "a HotStuff cluster has only one keyspace, 'default'")});
+        .text = missing_service_text(services_, "a HotStuff cluster has only one keyspace, 'default'")});
 }
 
 client::status_row cluster_admin::own_status() const {

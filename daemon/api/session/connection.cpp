@@ -133,9 +133,9 @@ coro::task<void> connection::resumed() {
 }
 
 void connection::leave_if_evicted() {
-  const char* const why = broken_ ? nullptr : service_.rights().eviction();
-  if (why == nullptr) return;
-  observer_.bad_client(stream_->remote(), why);
+  const auto why = broken_ ? std::nullopt : service_.rights().eviction();
+  if (!why) return;
+  observer_.bad_client(stream_->remote(), describe(*why));
   break_off();
 }
 

@@ -24,7 +24,7 @@ branch::branch(const attachment& at, std::uint64_t own_recipients)
     , base_(at.end.recipients, own_recipients)
     , written_(at.continues ? at.end : head()) {}
 
-std::string branch::why_broken() const {
+std::string branch::gap_text() const {
   QUORUMD_INVARIANT(gap_.has_value(), "only a gap has a reason");
   switch (*gap_) {
   case gap_cause::entries_lost:

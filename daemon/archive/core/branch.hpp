@@ -38,7 +38,7 @@ class branch {
   [[nodiscard]] const log_tail& tail() const { return tail_; }
   [[nodiscard]] chain_base& base() { return base_; }
   [[nodiscard]] std::optional<gap_cause> gap() const { return gap_; }
-  [[nodiscard]] std::string why_broken() const;
+  [[nodiscard]] std::string gap_text() const;
 
   void begin_round();
   /// Nothing if the round has ended, or the piece is full.

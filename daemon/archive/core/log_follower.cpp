@@ -130,8 +130,7 @@ action log_follower::attach(const history_search& done) {
   const attachment& at = done.found();
   reporter& reports = context_.reports;
   if (context_.current)
-    reports.say("the archive has a gap after " + coro::utc_text(own().tail().stored().at_ms) + ": " +
-                own().why_broken());
+    reports.say("the archive has a gap after " + coro::utc_text(own().tail().stored().at_ms) + ": " + own().gap_text());
   reports.say("history " + at.history +
               (at.continues ? " continues after " + coro::utc_text(at.end.at_ms) : " begins a chain with a snapshot"));
   if (!at.has_log) reports.say("a HotStuff cluster is archived by snapshots alone");

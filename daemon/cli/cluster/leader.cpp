@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -69,8 +70,8 @@ int run_leader(const invocation& in) {
   client::leader_transfer t;
   if (in.argument_count() > 1) {
     t.to = in.argument(1);
-    if (const std::string wrong = mistake_in_member(t.to); !wrong.empty())
-      return complain(usage("leader transfer: " + wrong));
+    if (const auto valid = check_member(t.to); !valid)
+      return complain(usage(std::format("leader transfer: {}", valid.error().message())));
   }
   return run_client(in, [&](command_context& s) { return transfer_all_groups(&s, t); });
 }

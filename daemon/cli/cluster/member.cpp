@@ -141,8 +141,7 @@ coro::task<std::optional<int>> look_ahead(command_context* s, const member_order
   const voters_after left(*m, *o->change, rows ? std::span(*rows) : std::span<const client::status_row>());
   if (o->dry_run && o->change->action == client::member_action::promote) {
     if (rows.has_error()) co_return complain(rows.error());
-    if (const std::string why = why_not_promoted(*o->change, *rows); !why.empty())
-      co_return complain(error(config::exit_code::unavailable, why));
+    if (const auto fit = check_promotion(*o->change, *rows); !fit) co_return complain(fit.error());
   }
   if (o->dry_run) co_return print(s->json ? left.json() : left.text() + "\n");
   remark("after this change " + left.text());

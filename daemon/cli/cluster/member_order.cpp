@@ -10,6 +10,7 @@
 #include <array>
 #include <charconv>
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -56,8 +57,8 @@ result<client::member_spec> read_spec(member_action a, std::string_view word, bo
   if ((has_address && use == address_use::none) || (!has_address && use == address_use::needed))
     return mistake(a, "expected " + form_of(a, with_priority) + " and got " + shown(word));
   client::member_spec m{.name = std::string(word.substr(0, equals)), .address = {}, .new_name = {}, .priority = {}};
-  const std::string wrong = a == member_action::add ? mistake_in_member_name(m.name) : mistake_in_member(m.name);
-  if (!wrong.empty()) return mistake(a, wrong);
+  const result<void> named = a == member_action::add ? check_member_name(m.name) : check_member(m.name);
+  if (!named) return mistake(a, named.error().message());
   if (!has_address) return m;
   const auto address = config::parse_address(word.substr(equals + 1));
   if (address.has_error()) return mistake(a, m.name + ": " + address.error().what);
@@ -113,8 +114,8 @@ result<std::string> read_priority_at(const invocation& in, member_action a) {
   if (!in.has("priority-at")) return std::string();
   std::string text;
   for (const std::string& rule : in.all("priority-at")) text += (text.empty() ? "" : "; ") + rule;
-  if (const std::string wrong = mistake_in_timetable(text); !wrong.empty())
-    return mistake(a, "--priority-at: " + wrong);
+  if (const auto valid = check_timetable(text); !valid)
+    return mistake(a, std::format("--priority-at: {}", valid.error().message()));
   return text;
 }
 
@@ -122,8 +123,8 @@ result<void> take_new_name(const invocation& in, client::member_change& c) {
   if (!in.has("as")) return {};
   if (c.members.size() != 1) return mistake(c.action, "--as only works with a single member");
   std::string name = in.text("as");
-  if (const std::string wrong = mistake_in_member_name(name); !wrong.empty())
-    return mistake(c.action, "--as: " + wrong);
+  if (const auto valid = check_member_name(name); !valid)
+    return mistake(c.action, std::format("--as: {}", valid.error().message()));
   client::member_spec& m = c.members.front();
   if (name != m.name) m.new_name = std::move(name);
   return {};
@@ -182,21 +183,22 @@ result<member_order> read_member_order(const invocation& in) {
   return member_order{.change = std::move(c), .wait = wait, .dry_run = in.has("dry-run"), .yes = in.has("yes")};
 }
 
-std::string mistake_in_timetable(std::string_view text) {
+result<void> check_timetable(std::string_view text) {
   if (text == client::no_timetable) return {};
   const auto read = client::timetable::parse(text);
-  const auto* const wrong = std::get_if<std::string>(&read);
-  return wrong == nullptr ? std::string() : *wrong;
+  if (const auto* const wrong = std::get_if<std::string>(&read)) return usage(*wrong);
+  return {};
 }
 
-std::string mistake_in_member(std::string_view name) {
-  return config::parse_address(name).has_value() ? std::string() : mistake_in_member_name(name);
+result<void> check_member(std::string_view name) {
+  return config::parse_address(name).has_value() ? result<void>() : check_member_name(name);
 }
 
-std::string mistake_in_member_name(std::string_view name) {
+result<void> check_member_name(std::string_view name) {
   if (config::valid_name(name)) return {};
-  return shown(name) +
-         " is not a member's name. Use 1 to 64 letters, digits, '.', '_' and '-', and begin with a letter or digit";
+  return usage(std::format(
+      "{} is not a member's name. Use 1 to 64 letters, digits, '.', '_' and '-', and begin with a letter or digit",
+      shown(name)));
 }
 
 } // namespace quorumd::cli

@@ -23,11 +23,11 @@ struct member_order {
 /// Parses the action, the members and the options. The error names the wrong one.
 [[nodiscard]] result<member_order> read_member_order(const invocation& in);
 
-/// Why the text cannot name a member; empty if it can. A member without a name is named by its address.
-[[nodiscard]] std::string mistake_in_member(std::string_view name);
-/// Why the text cannot be a new member's name; empty if it can.
-[[nodiscard]] std::string mistake_in_member_name(std::string_view name);
-/// The mistake in a timetable; empty if there is none. Only the leader checks the time zones.
-[[nodiscard]] std::string mistake_in_timetable(std::string_view text);
+/// Whether the text can name a member. A member without a name is named by its address.
+[[nodiscard]] result<void> check_member(std::string_view name);
+/// Whether the text can be a new member's name.
+[[nodiscard]] result<void> check_member_name(std::string_view name);
+/// Only the leader checks the time zones.
+[[nodiscard]] result<void> check_timetable(std::string_view text);
 
 } // namespace quorumd::cli

@@ -6,6 +6,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <format>
 #include <optional>
 
 namespace quorumd::cli {
@@ -34,9 +35,9 @@ std::optional<std::uint64_t> parse(unit of, std::string_view text) {
   return time ? std::optional(static_cast<std::uint64_t>(time->count())) : std::nullopt;
 }
 
-std::string why_not(unit of, std::string_view text) {
-  if (of == unit::bytes) return config::why_no_size(text);
-  return of == unit::count ? config::why_no_count(text) : config::why_no_duration(text);
+std::string hint_for(unit of, std::string_view text) {
+  if (of == unit::bytes) return config::size_hint(text);
+  return of == unit::count ? config::count_hint(text) : config::duration_hint(text);
 }
 
 std::string text_of(unit of, std::uint64_t value) {
@@ -65,7 +66,7 @@ result<void> take(std::string_view word, kv::configure& to) {
   const std::string_view text = word.substr(equals + 1);
   to.*found->given = parse(found->of, text);
   if (to.*found->given) return {};
-  const std::string why = why_not(found->of, text);
+  const std::string why = hint_for(found->of, text);
   return usage("settings: " + std::string(name) + " is " + std::string(example_of(found->of)) + ", not " + shown(text) +
                (why.empty() ? "" : ": " + why));
 }
@@ -82,8 +83,8 @@ result<void> take_timetable(std::string_view word, client::member_change& to) {
   if (equals == std::string_view::npos)
     return usage("settings: expected priority_at.MEMBER='07:00-19:00 Europe/Berlin=80', and got " + shown(word));
   const std::string_view text = word.substr(equals + 1);
-  for (const std::string& wrong : {mistake_in_member(name), mistake_in_timetable(text)})
-    if (!wrong.empty()) return usage("settings: " + shown(word.substr(0, equals)) + ": " + wrong);
+  for (const result<void>& valid : {check_member(name), check_timetable(text)})
+    if (!valid) return usage(std::format("settings: {}: {}", shown(word.substr(0, equals)), valid.error().message()));
   to.members.push_back({.name = name, .address = {}, .new_name = {}, .priority = {}, .timetable = std::string(text)});
   return {};
 }

@@ -1,5 +1,6 @@
 #include "daemon/cli/cluster/voters_after.hpp"
 
+#include "config/exit_codes.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/cli/framework/terminal/json_output.hpp"
 #include "daemon/health/raft_conditions.hpp"
@@ -7,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <format>
 
 namespace quorumd::cli {
 namespace {
@@ -67,17 +69,20 @@ std::string voters_after::json() const {
   return w.line();
 }
 
-std::string why_not_promoted(const client::member_change& c, std::span<const client::status_row> rows) {
-  const std::string advice = ": wait until it has caught up, or use --force";
+result<void> check_promotion(const client::member_change& c, std::span<const client::status_row> rows) {
+  constexpr std::string_view advice = "wait until it has caught up, or use --force";
   for (const client::member_spec& m : c.members) {
+    const auto refuse = [&m](std::string_view what) {
+      return error(config::exit_code::unavailable, std::format("{} {}", m.name, what));
+    };
     const auto row = std::ranges::find(rows, m.name, &client::status_row::name);
-    if (row == rows.end()) return m.name + " is no member: 'quorumd member list' shows who is";
-    if (!row->learner) return m.name + " is a voter already";
+    if (row == rows.end()) return refuse("is no member: 'quorumd member list' shows who is");
+    if (!row->learner) return refuse("is a voter already");
     if (c.force) continue;
-    if (!row->error.empty()) return m.name + " does not answer: start it first, or use --force";
-    if (!health::serves_all_groups(*row, rows)) return m.name + " lags in a further group" + advice;
+    if (!row->error.empty()) return refuse("does not answer: start it first, or use --force");
+    if (!health::serves_all_groups(*row, rows)) return refuse(std::format("lags in a further group: {}", advice));
     if (!row->applied || row->lag > learner_lag_max)
-      return m.name + " is " + std::to_string(row->lag) + " entries behind" + advice;
+      return refuse(std::format("is {} entries behind: {}", row->lag, advice));
   }
   return {};
 }

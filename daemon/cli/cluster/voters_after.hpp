@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/cli/framework/terminal/command_error.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/protocol/members.hpp"
 
@@ -34,8 +35,8 @@ class voters_after {
   std::vector<std::string> unsound_; ///< those of them that are down, or cannot help to commit
 };
 
-/// Why the leader would refuse the promotion, by the status of the members; empty if it would not.
-[[nodiscard]] std::string why_not_promoted(const client::member_change& c, std::span<const client::status_row> rows);
+/// Whether the leader would make the promotion, by the status of the members.
+[[nodiscard]] result<void> check_promotion(const client::member_change& c, std::span<const client::status_row> rows);
 
 /// Whether the change removes votes.
 [[nodiscard]] bool takes_votes(client::member_action a);

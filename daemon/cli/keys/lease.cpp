@@ -138,7 +138,7 @@ std::optional<std::int64_t> seconds_in(const std::string& text) {
 int run_grant(const invocation& in) {
   const auto ttl = seconds_in(in.argument(1));
   if (!ttl || *ttl <= 0) {
-    const std::string why = config::why_no_duration(in.argument(1));
+    const std::string why = config::duration_hint(in.argument(1));
     return complain(usage("lease grant: expected a time such as 60 (seconds), 90s or 5m, and got " +
                           shown(in.argument(1)) + (why.empty() ? "" : ": " + why)));
   }

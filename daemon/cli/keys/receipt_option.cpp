@@ -10,6 +10,7 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <format>
 #include <span>
 #include <system_error>
 #include <utility>
@@ -17,14 +18,15 @@
 namespace quorumd::cli {
 namespace {
 
-/// Empty if a file can be created there.
-std::string objection_to_file(const std::filesystem::path& file) {
+/// Whether a file can be created there.
+result<void> check_receipt_file(const std::filesystem::path& file) {
   std::error_code ignored;
   if (file.filename().empty() || is_stream(file) || std::filesystem::is_directory(file, ignored))
-    return "it is no ordinary file";
-  if (::access(file.c_str(), F_OK) != 0 && errno != ENOENT) return std::generic_category().message(errno);
+    return usage("it is no ordinary file");
   const std::filesystem::path folder = std::filesystem::absolute(file, ignored).parent_path() / "";
-  return ::access(folder.c_str(), W_OK | X_OK) == 0 ? "" : std::generic_category().message(errno);
+  if ((::access(file.c_str(), F_OK) != 0 && errno != ENOENT) || ::access(folder.c_str(), W_OK | X_OK) != 0)
+    return usage(std::generic_category().message(errno));
+  return {};
 }
 
 storage::result<void> save_receipt(const std::string& file, std::string_view receipt, coro::entropy& entropy) {
@@ -54,8 +56,9 @@ result<sending> sending_of(const invocation& in) {
     if (in.has(other)) return usage(command + ": --receipt and --" + other + " cannot be combined");
   if (in.has("nonce") && (how.nonce.empty() || how.nonce.size() > client::nonce_bytes_max))
     return usage(command + ": a nonce has 1 to 64 bytes");
-  if (const std::string why = objection_to_file(how.receipt_file); !why.empty())
-    return usage(command + ": cannot write the receipt to " + shown(how.receipt_file) + ": " + why);
+  if (const auto usable = check_receipt_file(how.receipt_file); !usable)
+    return usage(std::format("{}: cannot write the receipt to {}: {}", command, shown(how.receipt_file),
+                             usable.error().message()));
   return how;
 }
 

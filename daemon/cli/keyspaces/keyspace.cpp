@@ -230,7 +230,7 @@ int run_keyspace(const invocation& in) {
   const std::string& name = in.argument(1);
   if (name == client::default_keyspace && action != "create")
     return refuse("'default' belongs to the cluster itself. See 'quorumd status' and 'quorumd settings'");
-  if (const std::string why = client::objection_to_keyspace_name(name); !why.empty()) return refuse(why);
+  if (const auto flaw = client::objection_to_keyspace_name(name)) return refuse(flaw->message());
   if (action == "create") return run_keyspace_create(in);
   if (action == "update" && !has_options) return refuse("name a change, such as --quota 1GiB");
   const auto body = action == "show" ? show_keyspace : action == "update" ? update_keyspace : delete_keyspace;

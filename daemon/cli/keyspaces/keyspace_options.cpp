@@ -25,13 +25,13 @@ result<client::keyspace_settings> with_keyspace_options(client::keyspace_setting
     const std::string text = in.text(option);
     const auto size = config::parse_size(text);
     if (!size) {
-      const std::string why = config::why_no_size(text);
+      const std::string why = config::size_hint(text);
       return usage(command + "--" + option + " expects a size such as 64MiB and got " + shown(text) +
                    (why.empty() ? "" : ": " + why));
     }
     *bytes = *size;
   }
-  if (const std::string why = client::objection_to(s); !why.empty()) return usage(command + why);
+  if (const auto flaw = client::objection_to(s)) return usage(command + flaw->message());
   return s;
 }
 

@@ -8,6 +8,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <format>
 #include <vector>
 
 namespace quorumd::cli {
@@ -45,15 +46,11 @@ int serve_invited(const invocation& in, const daemon::invited_files& files, cons
   return settings ? daemon::serve(*settings, read) : complain(settings.error());
 }
 
-/// Why a restored member must not start with these settings; empty if it may. A backup has no certificates.
-std::string objection_to_plain_start(const config::settings& s) {
-  const std::filesystem::path note = s.node.data_dir / node::tls_expected_file;
+/// Whether a restored member would serve the network without the TLS of its cluster. A backup has no certificates.
+bool would_lose_tls(const config::settings& s) {
   std::error_code ignored; // the node cannot open a directory that cannot be searched
-  if (daemon::uses_tls(s.tls) || !std::filesystem::exists(note, ignored) || daemon::exposures(s).empty()) return {};
-  return "this member was restored from a cluster with TLS, and would serve the network without TLS. If it was "
-         "invited, copy the files tls-* from its old data directory. Otherwise give its configuration a section tls. "
-         "To serve without TLS, remove " +
-         note.string();
+  return !daemon::uses_tls(s.tls) && std::filesystem::exists(s.node.data_dir / node::tls_expected_file, ignored) &&
+         !daemon::exposures(s).empty();
 }
 
 int run_serve(const invocation& in) {
@@ -70,8 +67,11 @@ int run_serve(const invocation& in) {
   if (!is_invited && daemon::routes_lack_tls(*settings))
     return refuse_start("keyspaces.domains, and `https://` in keyspaces.ports, need tls.clients or a --token");
   if (is_invited) return serve_invited(in, files, settings->tls);
-  const std::string why = objection_to_plain_start(*settings);
-  return why.empty() ? daemon::serve(*settings, *read) : refuse_start(why);
+  if (!would_lose_tls(*settings)) return daemon::serve(*settings, *read);
+  return refuse_start(std::format("this member was restored from a cluster with TLS, and would serve the network "
+                                  "without TLS. If it was invited, copy the files tls-* from its old data directory. "
+                                  "Otherwise give its configuration a section tls. To serve without TLS, remove {}",
+                                  (settings->node.data_dir / node::tls_expected_file).string()));
 }
 
 std::vector<option_spec> serve_options() {

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <format>
 #include <optional>
 
 namespace quorumd::cli {
@@ -116,8 +117,8 @@ int run_allow(const invocation& in) {
   std::vector<std::string> all = t.reads;
   all.insert(all.end(), t.writes.begin(), t.writes.end());
   if (all.empty()) return complain(usage("link allow: --reads or --writes is missing"));
-  if (const std::string wrong = config::objection_to_prefixes(all); !wrong.empty())
-    return complain(usage("link allow: " + wrong));
+  if (const auto wrong = config::objection_to_prefixes(all))
+    return complain(usage(std::format("link allow: {}", wrong->message())));
   for (const std::string& prefix : all) {
     if (!is_utf8(prefix)) return complain(usage("link allow: a configuration cannot name " + shown(prefix)));
     if (!prefix.ends_with('/'))

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <format>
 #include <span>
 #include <utility>
 #include <vector>
@@ -16,9 +17,10 @@
 namespace quorumd::cli {
 namespace {
 
-/// Why the prefix covers no link; empty if it may cover one. Without roles, a centre knows only the prefixes that its
+/// Whether the prefix may cover a link. Without roles, a centre knows only the prefixes that its
 /// sites have named in errors.
-coro::task<std::string> objection_to_accept(command_context* s, std::string prefix) {
+coro::task<result<void>> check_linked(command_context* s, std::string prefix) {
+  using config::exit_code::unavailable;
   std::vector<std::string> linked = co_await prefixes_read_by_sites(s);
   const bool has_roles = !linked.empty();
   const client::call_result answer = co_await s->call(client::links_request{});
@@ -26,20 +28,26 @@ coro::task<std::string> objection_to_accept(command_context* s, std::string pref
     for (const client::link_row& r : links->rows) {
       if (!r.is_copy) linked.push_back(r.prefix);
       if (r.is_copy && prefix.starts_with(r.prefix))
-        co_return shown(r.prefix) + " is a copy in this cluster. Run this at its source, or 'quorumd link reset' here";
+        co_return error(
+            unavailable,
+            std::format("{} is a copy in this cluster. Run this at its source, or 'quorumd link reset' here",
+                        shown(r.prefix)));
     }
     for (const client::site_row& site : links->sites)
       if (const auto failing = site.failing_prefix()) linked.push_back(*failing);
   }
-  if (std::ranges::any_of(linked, [&](const std::string& p) { return p.starts_with(prefix); })) co_return "";
+  if (std::ranges::any_of(linked, [&](const std::string& p) { return p.starts_with(prefix); }))
+    co_return result<void>();
   for (const std::string& p : linked)
     if (prefix.starts_with(p))
-      co_return shown(prefix) + " is only a part of the link " + shown(p) +
-          ". Name that prefix, or add --force if another link has this one";
+      co_return error(
+          unavailable,
+          std::format("{} is only a part of the link {}. Name that prefix, or add --force if another link has this one",
+                      shown(prefix), shown(p)));
   const std::string unknown = "this cluster knows no link under " + shown(prefix);
-  if (has_roles) co_return unknown + ". Add --force if there is one";
+  if (has_roles) co_return error(unavailable, std::format("{}. Add --force if there is one", unknown));
   remark(unknown + ". The command has no effect on a link with a shorter prefix");
-  co_return "";
+  co_return result<void>();
 }
 
 /// A HotStuff member decides only for its own prefixes.
@@ -81,8 +89,8 @@ coro::task<int> write_acceptances(command_context* s, std::vector<std::string> p
 
 coro::task<int> accept_losses(command_context* s, std::string prefix, bool force) {
   if (!prefix.empty() && !force) {
-    const std::string why = co_await objection_to_accept(s, prefix);
-    if (!why.empty()) co_return complain(error(config::exit_code::unavailable, why));
+    const result<void> linked = co_await check_linked(s, prefix);
+    if (!linked) co_return complain(linked.error());
   }
   const auto guarded = co_await needs_users(s);
   // A HotStuff cluster has no users, and may refuse the question.

@@ -36,8 +36,7 @@ void check_jwt(const std::string& jwt, const std::string& user) {
 }
 
 way way_of(const v1::options& o, const std::string& keyspace) {
-  const std::string objection = client::objection_to_selecting(keyspace);
-  demand(objection.empty(), objection);
+  if (const auto flaw = client::objection_to_selecting(keyspace)) throw v1::error(v1::errc::invalid, flaw->message());
   client::endpoint_list list = client::parse_endpoint_list(o.endpoints);
   demand(!list.wrong,
          "expected the endpoints as HOST:PORT, with commas between, and got '" + list.wrong.value_or("") + "'");

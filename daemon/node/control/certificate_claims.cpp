@@ -82,8 +82,8 @@ void certificate_claims::begin(const job& j) {
 
 void certificate_claims::look_up(const std::string& name, const job& j, keyspaces_receiver then) {
   send_({.action = keyspace_action::show, .name = name}, j->deadline,
-        [name, then = std::move(then)](const keyspaces_answer& a) {
-          then(a.text == no_such_keyspace(name) ? keyspaces_answer() : a);
+        [then = std::move(then)](const keyspaces_answer& a) {
+          then(a.detail == client::error_detail::no_such_keyspace ? keyspaces_answer() : a);
         });
 }
 

@@ -103,10 +103,9 @@ void group_router::ask(const client::keyspace_request& r, const credentials_ref&
 void group_router::carry_out(job j) {
   const client::keyspace_request& r = j.what;
   if (r.action == keyspace_action::list) return gather(std::move(j));
-  if (std::string why = client::objection_to_keyspace_name(r.name); !why.empty())
-    return j.done(refused(std::move(why)));
+  if (const auto flaw = client::objection_to_keyspace_name(r.name)) return j.done(refused(flaw->message()));
   if (!creates(r.action) && r.action != keyspace_action::update) return pass_on(std::move(j));
-  if (std::string why = client::objection_to(r.settings); !why.empty()) return j.done(refused(std::move(why)));
+  if (const auto flaw = client::objection_to(r.settings)) return j.done(refused(flaw->message()));
   if (!creates(r.action) || table_.listed().groups() != 0) return claims_.change(r, j.deadline, std::move(j.done));
   if (r.settings.certificates.empty()) return decide_groups(std::move(j));
   // The groups cannot be taken back, so a refusal must come first.

@@ -18,10 +18,10 @@ class replayer {
 
   /// Stops where a snapshot is due. False if an entry cannot be applied.
   [[nodiscard]] bool run() {
-    while (state_.why_stopped().empty() && (runner_.proceed() || !state_.idle())) (void)state_.proceed(SIZE_MAX / 2);
+    while (!state_.stopped_at() && (runner_.proceed() || !state_.idle())) (void)state_.proceed(SIZE_MAX / 2);
     while (state_.store().compact_step(SIZE_MAX)) {
     }
-    return state_.why_stopped().empty();
+    return !state_.stopped_at();
   }
   [[nodiscard]] applier& state() { return state_; }
   [[nodiscard]] block_runner& runner() { return runner_; }

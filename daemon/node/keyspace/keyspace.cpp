@@ -151,7 +151,7 @@ bool keyspace::apply_some() {
   const log_index before = state_.applied();
   if (!store().busy()) applying_since_ = context_.stages.turn();
   context_.loop.worked(state_.proceed(slice_cost_));
-  if (!state_.why_stopped().empty()) context_.fatal.fatal(coro::fatal_cause::version, state_.why_stopped());
+  if (const auto& at = state_.stopped_at()) context_.fatal.fatal(coro::fatal_cause::version, at->message());
   if (state_.awaits_saved_commit()) context_.log.save_commit();
   if (state_.applied() == before) return true;
   constexpr std::chrono::milliseconds slow_apply{100}; // as in etcd

@@ -3,6 +3,7 @@
 #include "daemon/health/standby_conditions.hpp"
 #include "daemon/node/keyspace/upkeep/feature_reports.hpp"
 #include <algorithm>
+#include <format>
 
 namespace quorumd::node {
 
@@ -97,8 +98,8 @@ void keyspace_set::admit(read_request r) {
   if (!r.needs_data && !r.stale && root_.corrupt().empty()) { // a probe; corruption has an error code of its own
     client::status_row own = consensus_.cluster.own_status();
     if (r.keyspace) own.further.clear(); // only the root keyspace stands for all groups
-    if (const std::string why = health::why_unready(own); !why.empty())
-      return context_.turn.sinks.failed(r.to, request_errc::no_quorum, why);
+    if (const auto c = health::unreadiness_of(own))
+      return context_.turn.sinks.failed(r.to, request_errc::no_quorum, std::format("{}. {}", c->title, c->text));
   }
   if (keyspace* const k = keyspace_for(r.keyspace, r.to)) k->admit(std::move(r));
 }

@@ -7,6 +7,7 @@
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
+#include <format>
 #include <iterator>
 #include <string>
 
@@ -55,7 +56,7 @@ bool applier::run_steps() {
 
 std::size_t applier::proceed(std::size_t cost_max) {
   std::size_t cost = told_ ? 0 : tell(cost_max, !waiting_.empty());
-  while (told_ && !drained() && cost < cost_max && why_stopped_.empty()) {
+  while (told_ && !drained() && cost < cost_max && !stopped_at_) {
     if (!steps_.empty() && !run_steps()) return cost_max;
     if (waiting_.empty()) break;
     const entry& e = waiting_.front();
@@ -181,12 +182,15 @@ bool applier::changes_rights(const kv::command& c) const {
   return std::holds_alternative<kv::auth_command>(c) && !kv::is_members_own(c);
 }
 
+std::string applier::unknown_entry::message() const {
+  return std::format("entry {} of the log (term {}) was written by another version of quorumd and cannot be applied by "
+                     "this one: {}. This node stops here, so that its state does not differ from that of members who "
+                     "know it; nothing is lost. Start the version that the other members run",
+                     index.value(), term.value(), part);
+}
+
 bool applier::stop_at(const entry& e, const std::string& what) {
-  why_stopped_ = "entry " + std::to_string(e.index().value()) + " of the log (term " +
-                 std::to_string(e.term().value()) +
-                 ") was written by another version of quorumd and cannot be applied by this one: " + what +
-                 ". This node stops here, so that its state does not differ from that of members who know it; nothing "
-                 "is lost. Start the version that the other members run";
+  stopped_at_ = {e.index(), e.term(), what};
   return false;
 }
 

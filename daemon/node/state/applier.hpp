@@ -82,8 +82,15 @@ class applier {
   /// each KiB of its payload, and 1 for each record that it visits or frees. Stops for good before an entry that this
   /// version does not understand, because the state would differ from the other members'.
   std::size_t proceed(std::size_t cost_max);
-  /// At which entry it stopped, and why; empty if it did not.
-  [[nodiscard]] const std::string& why_stopped() const { return why_stopped_; }
+  struct unknown_entry {
+    log_index index;
+    quorumd::term term;
+    std::string part; ///< the part that this version does not understand
+
+    [[nodiscard]] std::string message() const;
+  };
+  /// The entry before which it has stopped for good.
+  [[nodiscard]] const std::optional<unknown_entry>& stopped_at() const { return stopped_at_; }
   /// A snapshot replaces the state, and every entry that was taken. Returns the old state, which may take long to free.
   /// Nothing may pin it any more.
   [[nodiscard]] state replace(state s);
@@ -173,7 +180,7 @@ class applier {
   bool members_changed_ = false;
   quorumd::node::watches* watch_clients_ = nullptr;
   std::uint64_t losses_seen_ = 0; ///< see kv::accounts::losses()
-  std::string why_stopped_;
+  std::optional<unknown_entry> stopped_at_;
   std::vector<client::state_mark> marks_;
 };
 

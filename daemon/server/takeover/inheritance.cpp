@@ -4,6 +4,7 @@
 #include "consensus/types/hex.hpp"
 #include "daemon/etcd_files/etcd_directory.hpp"
 
+#include <format>
 #include <set>
 
 namespace quorumd::daemon {
@@ -17,16 +18,6 @@ constexpr const char* was_removed =
 
 storage::error not_inherited(const config::etcd_flags& flags, const std::string& why) {
   return {storage::error_code::foreign, flags.data_dir(), "it has the data of an etcd, but " + why};
-}
-
-/// Why quorumd cannot begin with this member; empty if it can.
-std::string objection_to(const etcd_files::etcd_member& m, std::set<std::string>& names) {
-  const std::string who = "its member at " + m.peer_urls.front();
-  if (m.is_learner) return who + " is a learner. Promote or remove that member in etcd";
-  if (m.name.empty()) return who + " has never started. Start or remove that member in etcd";
-  if (!names.insert(m.name).second)
-    return "two of its members have the name " + config::in_quotes(m.name) + ". Give each its own --name in etcd";
-  return {};
 }
 
 storage::result<void> inherit_members(etcd_files::etcd_directory d, config::etcd_flags& flags) {
@@ -44,11 +35,20 @@ storage::result<void> inherit_members(etcd_files::etcd_directory d, config::etcd
                                     config::in_quotes(name) + ". Start it with that --name");
   if (d.members.size() == 1) known = name;
 
+  const auto refuse = [&flags](std::string_view why) {
+    return not_inherited(flags, std::format("{}. Or, beside import.db, {}", why, without_member));
+  };
   std::set<std::string> names;
   std::string list;
   for (const auto& [id, m] : d.members) {
-    if (const std::string why = objection_to(m, names); !why.empty())
-      return not_inherited(flags, why + ". Or, beside import.db, " + without_member);
+    const std::string& at = m.peer_urls.front();
+    if (m.is_learner)
+      return refuse(std::format("its member at {} is a learner. Promote or remove that member in etcd", at));
+    if (m.name.empty())
+      return refuse(std::format("its member at {} has never started. Start or remove that member in etcd", at));
+    if (!names.insert(m.name).second)
+      return refuse(std::format("two of its members have the name {}. Give each its own --name in etcd",
+                                config::in_quotes(m.name)));
     for (const std::string& url : m.peer_urls) list += (list.empty() ? "" : ",") + m.name + '=' + url;
   }
   flags.notes.push_back("the members are those in etcd's files, whatever --initial-cluster says: " + list);

@@ -17,23 +17,26 @@ keyspace_settings with_certificates(std::size_t count, std::size_t bytes) {
 } // namespace
 
 TEST_CASE("the name of a keyspace is a DNS label in lower case") {
-  for (const char* good : {"a", "7", "blue-2", "default-2"}) CHECK(objection_to_keyspace_name(good) == "");
+  for (const char* good : {"a", "7", "blue-2", "default-2"}) CHECK_FALSE(objection_to_keyspace_name(good));
   for (const char* bad : {"", "Blue", "a.b", "a_b", "-a", "a-", "a b", "gr\xc3\xbcn", "default"})
-    CHECK(objection_to_keyspace_name(bad) != "");
-  CHECK(objection_to_keyspace_name(std::string(63, 'a')) == "");
-  CHECK(objection_to_keyspace_name(std::string(64, 'a')) != "");
-  CHECK(objection_to_selecting("default") == "");
+    CHECK(objection_to_keyspace_name(bad));
+  CHECK_FALSE(objection_to_keyspace_name(std::string(63, 'a')));
+  CHECK(objection_to_keyspace_name(std::string(64, 'a')).value().is == keyspace_flaw::kind::name_length);
+  CHECK_FALSE(objection_to_selecting("default"));
 }
 
 TEST_CASE("the settings of a keyspace have a least quota and distinct, printable certificate names") {
-  CHECK(objection_to(keyspace_settings{.quota_bytes = keyspace_quota_least}) == "");
-  CHECK(objection_to(keyspace_settings{.quota_bytes = keyspace_quota_least - 1}) != "");
-  CHECK(objection_to(with_certificates(16, 255)) == "");
-  CHECK(objection_to(with_certificates(17, 1)) != "");
-  CHECK(objection_to(with_certificates(1, 256)) != "");
-  CHECK(objection_to(with_certificates(1, 0)) != "");
-  CHECK(objection_to(keyspace_settings{.certificates = {"a", "b", "a"}}) != "");
-  CHECK(objection_to(keyspace_settings{.certificates = {"a\nb"}}) != "");
+  CHECK_FALSE(objection_to(keyspace_settings{.quota_bytes = keyspace_quota_least}));
+  CHECK(objection_to(keyspace_settings{.quota_bytes = keyspace_quota_least - 1}).value().is ==
+        keyspace_flaw::kind::small_quota);
+  CHECK_FALSE(objection_to(with_certificates(16, 255)));
+  CHECK(objection_to(with_certificates(17, 1)).value().is == keyspace_flaw::kind::many_certificates);
+  CHECK(objection_to(with_certificates(1, 256)).value().is == keyspace_flaw::kind::certificate_length);
+  CHECK(objection_to(with_certificates(1, 0)).value().is == keyspace_flaw::kind::certificate_length);
+  CHECK(objection_to(keyspace_settings{.certificates = {"a", "b", "a"}}).value().is ==
+        keyspace_flaw::kind::repeated_certificate);
+  CHECK(objection_to(keyspace_settings{.certificates = {"a\nb"}}).value().is ==
+        keyspace_flaw::kind::certificate_characters);
 }
 
 TEST_CASE("a record of the catalog is decoded at any alignment, and a truncated one is refused") {

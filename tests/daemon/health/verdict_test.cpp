@@ -149,13 +149,13 @@ TEST_CASE("a member's own conditions decide its readiness and its alarms") {
   client::status_row own = sound_cluster(1).front();
   own.further = {{.leader = node_id(2), .ready = true}};
   own.accepting = false;
-  CHECK(why_unready(own).empty()); // it still serves reads and deletions
+  CHECK_FALSE(unreadiness_of(own)); // it still serves reads and deletions
   REQUIRE(alarms_of(own, {}).size() == 1);
   CHECK(name_of(alarms_of(own, {})[0].what) == "NOSPACE");
   own.further[0].ready = false;
-  CHECK(why_unready(own) == "n1 lags in a group. It is catching up with group 2.");
+  CHECK(unreadiness_of(own).value().text == "It is catching up with group 2.");
   own.further[0].corrupt = "its hash differs";
-  CHECK(why_unready(own).starts_with("n1 is corrupt"));
+  CHECK(is(unreadiness_of(own).value(), code::corrupt));
   CHECK(alarms_of(own, {}).back().reason == "in group 2, its hash differs");
 }
 

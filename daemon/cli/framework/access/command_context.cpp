@@ -22,6 +22,7 @@
 #include <cstdlib>
 #include <exception>
 #include <filesystem>
+#include <format>
 #include <fstream>
 #include <future>
 #include <memory>
@@ -152,8 +153,9 @@ result<std::string> selected_keyspace(const invocation& in, const variable_reade
   const bool is_option = in.has("keyspace");
   std::string name = in.text("keyspace", config::variable_value(set == nullptr ? "" : set));
   if ((name.empty() && !is_option) || name == client::default_keyspace) return std::string();
-  if (const std::string why = client::objection_to_selecting(name); !why.empty())
-    return usage((is_option ? "--keyspace " : "QUORUMD_KEYSPACE=") + shown(name) + ": " + why);
+  if (const auto flaw = client::objection_to_selecting(name))
+    return usage(
+        std::format("{}{}: {}", is_option ? "--keyspace " : "QUORUMD_KEYSPACE=", shown(name), flaw->message()));
   return name;
 }
 

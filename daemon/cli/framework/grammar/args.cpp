@@ -129,16 +129,16 @@ std::string mistake_in(const option_spec& o, const std::string& value) {
   switch (o.kind) {
   case option_kind::count:
     if (!config::parse_count(value))
-      return name + " expects a whole number and got " + shown(value) + because(config::why_no_count(value));
+      return name + " expects a whole number and got " + shown(value) + because(config::count_hint(value));
     break;
   case option_kind::positive:
     if (config::parse_count(value).value_or(0) == 0)
-      return name + " expects a whole number from 1 and got " + shown(value) + because(config::why_no_count(value));
+      return name + " expects a whole number from 1 and got " + shown(value) + because(config::count_hint(value));
     break;
   case option_kind::duration:
     if (duration_in(value).value_or(std::chrono::milliseconds(0)).count() <= 0)
       return name + " expects a duration such as 500ms, 5s or 5 (seconds) and got " + shown(value) +
-             because(config::why_no_duration(value));
+             because(config::duration_hint(value));
     break;
   case option_kind::choice: {
     if (o.name == "output" && is_text_form(value)) break;

@@ -40,29 +40,28 @@ void leader_placement::seek_successor() {
   backoff_.keep_only(cluster_.tracker().in_force().records);
   std::erase_if(full_, [this](node_id id) { return !cluster_.tracker().in_force().records.contains(id); });
   backoff_.look(context_.core.soft().leader, now_);
-  if (follows_first_group() && context_.outside.board.first_leader() == context_.self() && why_not().empty()) {
+  if (follows_first_group() && context_.outside.board.first_leader() == context_.self() && !should_not_lead()) {
     // A group that comes back with group 1 is no failed transfer, and must follow the next leader without a pause.
     backoff_ = {};
     asked_at_ = handed_over_at_ = 0;
   }
-  if (!leads() || why_not().empty()) rounds_ = 0;
+  if (!leads() || !should_not_lead()) rounds_ = 0;
   if (!leads()) {
     candidate_ = {};
     return;
   }
-  if (why_not().empty())
+  if (!should_not_lead())
     seek_preferred();
   else
     seek_room();
 }
 
-std::string leader_placement::why_not() const {
-  if (!context_.admitted.corrupt().empty()) return context_.admitted.corrupt();
-  return context_.outside.wal.accepting_puts() ? std::string() : context_.outside.wal.space().message;
+bool leader_placement::should_not_lead() const {
+  return !context_.admitted.corrupt().empty() || !context_.outside.wal.accepting_puts();
 }
 
 std::vector<node_id> leader_placement::worse_leaders() const {
-  if (!why_not().empty()) return {context_.self()};
+  if (should_not_lead()) return {context_.self()};
   if (!log_.is_slow()) return {};
   return {full_.begin(), full_.end()};
 }
@@ -188,11 +187,13 @@ bool leader_placement::answered(std::uint64_t query, node_id member, const clien
   if (!its.accepting) full_.insert(member);
   if (query != fitness_query()) return false;
   if (!leads() || !keeps_up(member)) return true;
-  if (const std::string why = why_not(); !why.empty()) {
+  if (should_not_lead()) {
     // Members with fast disks answer first. A corrupt leader refuses even deletes, so a full member is better.
     const bool has_room = its.accepting && (its.error.empty() || rounds_ > 1); // fit members get the first round
-    const bool is_better = !context_.admitted.corrupt().empty() || (has_room && backoff_.allows_urgent(member, now_));
-    if (is_better && its.corrupt.empty()) hand_over_to(member, why);
+    const std::string& corrupt = context_.admitted.corrupt();
+    const bool is_better = !corrupt.empty() || (has_room && backoff_.allows_urgent(member, now_));
+    if (is_better && its.corrupt.empty())
+      hand_over_to(member, corrupt.empty() ? context_.outside.wal.space().message : corrupt);
   } else if (member == candidate_.id && now_ - candidate_since_ >= candidate_.after_ticks && may_lead(member)) {
     if (is_fit(its))
       hand_over_to(member, candidate_.why);

@@ -55,8 +55,8 @@ class leader_placement {
   };
 
   [[nodiscard]] bool leads() const { return context_.core.soft().serving; }
-  /// Why this node should not lead; empty if it may.
-  [[nodiscard]] std::string why_not() const;
+  /// Whether this node is corrupt, or has no space for puts.
+  [[nodiscard]] bool should_not_lead() const;
   void seek_successor();
   void seek_room();
   void seek_preferred();

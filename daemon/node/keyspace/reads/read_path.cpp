@@ -29,17 +29,19 @@ void hide_savings(kv::range_reply& found) {
   found.usage = std::move(rows);
 }
 
-/// Why a standby does not serve the read; null if it does. It cannot tell whether its source has later revisions.
-const char* objection_of_standby(const kv::standby_state& s, const read_request& r) {
-  if (!s.is_active() || !r.needs_data || r.under_way) return nullptr;
+/// A standby cannot tell whether its source has later revisions.
+bool standby_refuses(const kv::standby_state& s, const read_request& r) {
+  if (!s.is_active() || !r.needs_data || r.under_way) return false;
   // Health checks and backups ask so for a barrier. The answer has no key and no count.
-  if (r.transaction.empty() && r.range.range_end.empty() && r.range.count_only && r.range.skip_count) return nullptr;
-  if (s.is_copying())
-    return "this keyspace is a standby that is still copying its source. See 'quorumd standby status'";
+  if (r.transaction.empty() && r.range.range_end.empty() && r.range.count_only && r.range.skip_count) return false;
   const bool describes = r.range.kind == kv::range_kind::usage || r.range.kind == kv::range_kind::versions;
-  if (r.may_be_stale || r.range.revision || describes) return nullptr;
-  return "this keyspace is a standby, which may lag behind its source. Use the source, or ask for a serializable read "
-         "(--stale)";
+  return s.is_copying() || !(r.may_be_stale || r.range.revision || describes);
+}
+
+const char* standby_text(const kv::standby_state& s) {
+  return s.is_copying() ? "this keyspace is a standby that is still copying its source. See 'quorumd standby status'"
+                        : "this keyspace is a standby, which may lag behind its source. Use the source, or ask for a "
+                          "serializable read (--stale)";
 }
 
 /// Whether a reply of that size must wait. A reply that can continue in pages never does.
@@ -141,8 +143,8 @@ read_server::slice read_path::serve(read_request& r) {
     context_.stages.read_served(r);
     return {};
   }
-  if (const char* const why = objection_of_standby(store.standby(), r)) {
-    context_.sinks.failed(r.to, request_errc::refused, why);
+  if (standby_refuses(store.standby(), r)) {
+    context_.sinks.failed(r.to, request_errc::refused, standby_text(store.standby()));
     return {};
   }
   if (!r.under_way && r.transaction.empty() && r.range.range_end.empty()) { // one key

@@ -76,7 +76,10 @@ void catalog_service::carry_out(job j) {
 
   if (r.action == keyspace_action::create || r.action == keyspace_action::reserve) return create(std::move(j));
   const auto found = table_.listed().find(r.name);
-  if (!found) return j.done(refusal(no_such_keyspace(r.name)));
+  if (!found)
+    return j.done({.error = request_errc::refused,
+                   .text = no_such_keyspace(r.name),
+                   .detail = client::error_detail::no_such_keyspace});
   if (r.action == keyspace_action::show) return j.done({.reply = rows_for(r)});
   if (r.id != found->id && (r.id || r.action != keyspace_action::remove))
     return j.done(refusal("the keyspace " + r.name + " was deleted and created again meanwhile. Nothing was changed"));

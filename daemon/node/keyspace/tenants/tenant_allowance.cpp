@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <variant>
 
 namespace quorumd::node {
@@ -19,24 +20,29 @@ void tenant_allowance::in_flight::add(std::uint64_t more, coro::time_point now, 
   until = std::max({until, deadline, now + in_flight_least});
 }
 
-std::string tenant_allowance::admit(const kv::store& s, const kv::command& c, std::size_t bytes, coro::time_point now,
-                                    coro::time_point deadline) {
+std::string tenant_allowance::excess::message() const {
+  if (sessions_max)
+    return std::format("the keyspace's quota allows {} sessions; wait until one ends{}", *sessions_max, or_raise_quota);
+  return std::format("users, roles and permissions take a quarter of the keyspace's quota; delete some{}",
+                     or_raise_quota);
+}
+
+std::optional<tenant_allowance::excess> tenant_allowance::admit(const kv::store& s, const kv::command& c,
+                                                                std::size_t bytes, coro::time_point now,
+                                                                coro::time_point deadline) {
   const std::uint64_t quota = s.settings() ? s.settings()->quota_bytes : 0;
-  if (quota == 0) return {};
+  if (quota == 0) return std::nullopt;
   expire(now);
   // At the store's own limit, a new session replaces an idle one.
   if (const std::uint64_t most = quota / quota_per_session;
       most < kv::sessions_max && std::holds_alternative<kv::open_session>(c)) {
-    if (s.sessions().size() + sessions_.amount >= most)
-      return "the keyspace's quota allows " + std::to_string(most) + " sessions; wait until one ends" + or_raise_quota;
+    if (s.sessions().size() + sessions_.amount >= most) return excess{most};
     sessions_.add(1, now, deadline);
   } else if (adds_account(c)) {
-    if (s.accounts().bytes() + accounts_.amount >= quota / 4)
-      return std::string("users, roles and permissions take a quarter of the keyspace's quota; delete some") +
-             or_raise_quota;
+    if (s.accounts().bytes() + accounts_.amount >= quota / 4) return excess{std::nullopt};
     accounts_.add(kv::account_overhead + bytes, now, deadline);
   }
-  return {};
+  return std::nullopt;
 }
 
 void tenant_allowance::expire(coro::time_point now) {

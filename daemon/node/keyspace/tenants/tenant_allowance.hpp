@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace quorumd::node {
@@ -16,9 +17,14 @@ class tenant_allowance {
   /// A session's kept answers can take about this much.
   static constexpr std::uint64_t quota_per_session = std::uint64_t{64} * 1024;
 
-  /// Why the command of that encoded size must be refused. Otherwise it counts as in flight.
-  [[nodiscard]] std::string admit(const kv::store& s, const kv::command& c, std::size_t bytes, coro::time_point now,
-                                  coro::time_point deadline);
+  struct excess {
+    std::optional<std::uint64_t> sessions_max; ///< nothing: the accounts are at their bound
+
+    [[nodiscard]] std::string message() const;
+  };
+  /// Unless there is an excess, the command of that encoded size counts as in flight.
+  [[nodiscard]] std::optional<excess> admit(const kv::store& s, const kv::command& c, std::size_t bytes,
+                                            coro::time_point now, coro::time_point deadline);
   /// Whether applied() has any effect.
   [[nodiscard]] bool has_in_flight() const { return sessions_.amount + accounts_.amount != 0; }
   void expire(coro::time_point now);

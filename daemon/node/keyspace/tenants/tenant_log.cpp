@@ -19,28 +19,26 @@ bool turns_auth_off(const kv::command& c) {
 
 } // namespace
 
-/// The operator decides about the quota, and about strangers.
-const char* tenant_log::objection_to(const kv::command& c) const {
-  if (const auto* s = std::get_if<kv::configure>(&c); s != nullptr && s->quota_bytes)
-    return "only 'quorumd keyspace update NAME --quota …' changes the quota of a keyspace";
-  if (!settings_.open && turns_auth_off(c))
-    return "this keyspace is not open, so its authentication stays on. Run 'quorumd keyspace update NAME --open' first";
-  return nullptr;
-}
-
 bool tenant_log::admits(const write_request& r) {
   const auto c = kv::decode_command(r.command.payload());
   if (!c) return true;
-  if (const char* const why = objection_to(c->what)) {
-    context_.turn.sinks.failed(r.to, request_errc::refused, why);
+  const auto refuse = [&](request_errc code, std::string_view text) {
+    context_.turn.sinks.failed(r.to, code, text);
     return false;
-  }
+  };
+  // The operator decides about the quota, and about strangers.
+  if (const auto* s = std::get_if<kv::configure>(&c->what); s != nullptr && s->quota_bytes)
+    return refuse(request_errc::refused,
+                  "only 'quorumd keyspace update NAME --quota …' changes the quota of a keyspace");
+  if (!settings_.open && turns_auth_off(c->what))
+    return refuse(
+        request_errc::refused,
+        "this keyspace is not open, so its authentication stays on. Run 'quorumd keyspace update NAME --open' first");
   const applier* const own = context_.queues.find(id_);
   if (own == nullptr) return true;
-  const std::string full =
+  const auto full =
       allowance_.admit(own->store(), c->what, r.command.payload().size(), context_.turn.loop.now(), r.deadline);
-  if (!full.empty()) context_.turn.sinks.failed(r.to, request_errc::no_space, full);
-  return full.empty();
+  return !full || refuse(request_errc::no_space, full->message());
 }
 
 void tenant_log::entry_applied(const entry& e) {

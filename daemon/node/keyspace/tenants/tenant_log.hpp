@@ -30,7 +30,6 @@ class tenant_log final : public command_log {
   void entry_applied(const entry& e);
 
  private:
-  [[nodiscard]] const char* objection_to(const kv::command& c) const;
   /// False: the request has failed.
   [[nodiscard]] bool admits(const write_request& r);
 

@@ -82,7 +82,7 @@ void tenant_table::change_catalog(entry e) {
   keyspace& k = list->the_keyspace();
   const revision before = k.store().current();
   k.state_to_change().take(std::move(e));
-  while (k.state().why_stopped().empty() && k.apply_some()) {
+  while (!k.state().stopped_at() && k.apply_some()) {
   }
   turns_.wake(list->the_keyspace());
   if (k.store().current() == before) return;

@@ -141,8 +141,9 @@ TEST_CASE("an entry that this version does not know stops the state machine") {
     what = "a change of the members is in an unknown form";
   }
   CHECK_FALSE(m.apply(unknown));
-  CHECK(m.state.why_stopped().find("entry 2 of the log (term 3)") == 0);
-  CHECK(m.state.why_stopped().contains(what));
+  REQUIRE(m.state.stopped_at());
+  CHECK(m.state.stopped_at()->message().starts_with("entry 2 of the log (term 3)"));
+  CHECK(m.state.stopped_at()->part.contains(what));
   CHECK(m.state.applied() == log_index(1));
   CHECK(m.state.store().content_hash() == before);
   CHECK(m.state.members() == membership());

@@ -14,7 +14,7 @@ TEST_CASE("a keyspace's sessions count against its quota from their admission on
   coro::time_point now;
   const auto admitted = [&] {
     int count = 0;
-    while (count != 1000 && allowance.admit(*store, open, 50, now, now).empty()) ++count;
+    while (count != 1000 && !allowance.admit(*store, open, 50, now, now)) ++count;
     return count;
   };
   CHECK(admitted() == 32);
