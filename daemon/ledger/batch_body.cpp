@@ -52,26 +52,23 @@ bool creates_link_id(const kv::txn& t) {
 
 /// Each visit compares keys.
 constexpr std::size_t key_bytes_max = 4096;
-constexpr std::string_view long_key = "a HotStuff cluster does not offer keys above 4 KiB";
 
 /// The budget of a block counts visits. These would take time that it does not see.
-std::string_view why_too_costly(const kv::txn& t) {
-  constexpr std::string_view unbounded = "a HotStuff cluster does not offer ranges at a revision, sorted by value or "
-                                         "compared by value, in a transaction that writes: read them separately";
+std::optional<unoffered> costly_part_of(const kv::txn& t) {
   for (const kv::compare& c : t.compares)
-    if (!c.range_end.empty() && c.target == kv::compare_target::value) return unbounded;
+    if (!c.range_end.empty() && c.target == kv::compare_target::value) return unoffered::unbounded_range;
   for (const auto* const list : {&t.success, &t.failure})
     for (const kv::operation& o : *list) {
       if (const auto* const p = std::get_if<kv::put>(&o.what); p != nullptr && p->key.size() > key_bytes_max)
-        return long_key;
+        return unoffered::long_key;
       const auto* const r = std::get_if<kv::range_request>(&o.what);
       if (r != nullptr && !r->range_end.empty() &&
           (r->revision || r->target == kv::sort_target::value || r->kind != kv::range_kind::keys))
-        return unbounded;
-      const auto* const nested = std::get_if<kv::txn>(&o.what);
-      if (const std::string_view why = nested != nullptr ? why_too_costly(*nested) : ""; !why.empty()) return why;
+        return unoffered::unbounded_range;
+      if (const auto* const nested = std::get_if<kv::txn>(&o.what))
+        if (const auto part = costly_part_of(*nested)) return part;
     }
-  return {};
+  return std::nullopt;
 }
 
 struct write_check {
@@ -130,23 +127,45 @@ bool any_operation(const kv::txn& t, const std::function<bool(const kv::operatio
   return std::ranges::any_of(t.success, has) || std::ranges::any_of(t.failure, has);
 }
 
-std::string_view why_not_offered(const kv::command& c) {
-  if (const auto* const p = std::get_if<kv::put>(&c); p != nullptr && p->key.size() > key_bytes_max) return long_key;
-  if (const auto* const t = std::get_if<kv::txn>(&c)) return why_too_costly(*t);
-  const auto judge = []<class T>(const T&) -> std::string_view {
+const char* describe(unoffered what) {
+  switch (what) {
+  case unoffered::long_key:
+    return "a HotStuff cluster does not offer keys above 4 KiB";
+  case unoffered::unbounded_range:
+    return "a HotStuff cluster does not offer ranges at a revision, sorted by value or compared by value, in a "
+           "transaction that writes: read them separately";
+  case unoffered::compaction:
+    return "a HotStuff cluster does not offer compaction: it compacts by itself, within the charter's settings";
+  case unoffered::settings:
+    return "a HotStuff cluster does not offer changes of settings: approve a charter with them";
+  case unoffered::accounts:
+    return "a HotStuff cluster does not offer users and roles: each member admits its clients by their certificates";
+  case unoffered::standby:
+    return "a HotStuff cluster does not offer standbys: no single member may decide about all keys";
+  case unoffered::time_or_level:
+    return "a HotStuff cluster takes no member's word about time or levels";
+  }
+  std::unreachable();
+}
+
+std::optional<unoffered> unoffered_in(const kv::command& c) {
+  if (const auto* const p = std::get_if<kv::put>(&c); p != nullptr && p->key.size() > key_bytes_max)
+    return unoffered::long_key;
+  if (const auto* const t = std::get_if<kv::txn>(&c)) return costly_part_of(*t);
+  const auto judge = []<class T>(const T&) -> std::optional<unoffered> {
     if constexpr (is_one_of<T, kv::put, kv::delete_range, kv::txn, kv::grant_lease, kv::revoke_lease,
                             kv::lease_question, kv::open_session, kv::close_session>)
-      return {};
+      return std::nullopt;
     else if constexpr (std::is_same_v<T, kv::compact>)
-      return "a HotStuff cluster does not offer compaction: it compacts by itself, within the charter's settings";
+      return unoffered::compaction;
     else if constexpr (std::is_same_v<T, kv::configure>)
-      return "a HotStuff cluster does not offer changes of settings: approve a charter with them";
+      return unoffered::settings;
     else if constexpr (is_one_of<T, kv::auth_command, kv::auth_question>)
-      return "a HotStuff cluster does not offer users and roles: each member admits its clients by their certificates";
+      return unoffered::accounts;
     else if constexpr (is_one_of<T, kv::standby_step, kv::standby_question>)
-      return "a HotStuff cluster does not offer standbys: no single member may decide about all keys";
+      return unoffered::standby;
     else
-      return "a HotStuff cluster takes no member's word about time or levels";
+      return unoffered::time_or_level;
   };
   return std::visit(judge, c);
 }
@@ -155,7 +174,7 @@ bool is_valid_body(std::span<const std::byte> body, std::uint16_t level) {
   const std::optional<batch_body> parsed = parse_body(body);
   return parsed && std::ranges::all_of(parsed->commands, [level](std::span<const std::byte> encoded) {
            const auto c = kv::decode_exact_command(encoded);
-           return c && !c->by && why_not_offered(c->what).empty() && kv::validate(c->call) && kv::validate(c->what) &&
+           return c && !c->by && !unoffered_in(c->what) && kv::validate(c->call) && kv::validate(c->what) &&
                   kv::needed_level(c->what, c->call) <= level;
          });
 }

@@ -24,8 +24,20 @@ struct batch_body {
 [[nodiscard]] bytes encode(const batch_body& b);
 [[nodiscard]] std::optional<batch_body> parse_body(std::span<const std::byte> from);
 
-/// The name of a request that a HotStuff cluster does not offer, and what to do; empty if it offers the request.
-[[nodiscard]] std::string_view why_not_offered(const kv::command& c);
+/// What a HotStuff cluster does not offer.
+enum class unoffered : std::uint8_t {
+  long_key,
+  unbounded_range,
+  compaction,
+  settings,
+  accounts,
+  standby,
+  time_or_level
+};
+/// Names the request, and says what to do.
+[[nodiscard]] const char* describe(unoffered what);
+/// Nothing if the cluster offers the command.
+[[nodiscard]] std::optional<unoffered> unoffered_in(const kv::command& c);
 /// Whether every member of that level can execute the body. Members vote for no other. A command names no caller,
 /// because the batch's origin is its caller.
 [[nodiscard]] bool is_valid_body(std::span<const std::byte> body, std::uint16_t level);

@@ -26,8 +26,8 @@ std::span<const std::byte> command_in(const write_request& r) {
 void own_writes::add(write_request r, std::optional<ledger::signature_request> signatures) {
   const auto c = kv::decode_command(command_in(r));
   if (!c) return turn_.sinks.write_failed(r.to, request_errc::invalid);
-  if (const std::string_view why = ledger::why_not_offered(c->what); !why.empty())
-    return turn_.sinks.write_failed(r.to, request_errc::refused, why);
+  if (const auto what = ledger::unoffered_in(c->what))
+    return turn_.sinks.write_failed(r.to, request_errc::refused, ledger::describe(*what));
   if (r.level >= kv::large_level && !kv::validate(c->what))
     return turn_.sinks.write_failed(r.to, request_errc::too_large,
                                     "a HotStuff cluster takes at most 1.5 MiB and 128 operations in a request");

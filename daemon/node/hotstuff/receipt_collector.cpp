@@ -31,8 +31,7 @@ admission::refusal receipt_collector::objection_to(const kv::command& c, std::st
   if (!runner_.ledger()) return {request_errc::not_leader, "this member waits for its first snapshot"};
   if (runner_.ledger()->book.in_force()->level < ledger::pledge_level)
     return {request_errc::refused, "receipts need a charter with 'level: 10'. See 'quorumd charter next'"};
-  if (const auto* t = std::get_if<kv::txn>(&c);
-      t != nullptr && kv::only_reads(*t) && !ledger::why_not_offered(c).empty())
+  if (const auto* t = std::get_if<kv::txn>(&c); t != nullptr && kv::only_reads(*t) && ledger::unoffered_in(c))
     return {request_errc::refused,
             "there are no receipts for a range of several keys at a revision, or sorted or compared by value"};
   return {};

@@ -90,7 +90,7 @@ TEST_CASE("voters accept the commands of clients, and none that only a leader or
                                 kv::raise_level{1}, kv::expire_lease{lease_id(1), log_index(1)},
                                 kv::checkpoint_leases(), kv::auth_command{kv::add_role{"r"}}, kv::auth_question()}) {
     CHECK_FALSE_MESSAGE(voters_accept(test::bytes_of(c)), c.index());
-    CHECK_FALSE(why_not_offered(c).empty());
+    CHECK(unoffered_in(c));
   }
 }
 

@@ -280,11 +280,11 @@ TEST_CASE("voters refuse the ranges whose cost no budget counts") {
   };
   CHECK(is_valid({.key = "b/", .range_end = "b0"}));
   const std::string long_key(5000, 'k');
-  CHECK_FALSE(ledger::why_not_offered(kv::put{.key = long_key}).empty());
-  CHECK_FALSE(ledger::why_not_offered(kv::txn{.failure = {{kv::put{.key = long_key}}}}).empty());
-  CHECK_FALSE(ledger::why_not_offered(
-                  kv::txn{.compares = {{.key = "b/", .range_end = "b0", .target = kv::compare_target::value}}})
-                  .empty());
+  CHECK(ledger::unoffered_in(kv::put{.key = long_key}) == ledger::unoffered::long_key);
+  CHECK(ledger::unoffered_in(kv::txn{.failure = {{kv::put{.key = long_key}}}}) == ledger::unoffered::long_key);
+  CHECK(ledger::unoffered_in(
+            kv::txn{.compares = {{.key = "b/", .range_end = "b0", .target = kv::compare_target::value}}}) ==
+        ledger::unoffered::unbounded_range);
   CHECK(is_valid({.key = "b/1", .revision = revision(2)}));
   CHECK_FALSE(is_valid({.key = "b/", .range_end = "b0", .revision = revision(2)}));
   CHECK_FALSE(
