@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <format>
 #include <optional>
 #include <string>
 #include <utility>
@@ -123,28 +124,25 @@ bool is_text_form(std::string_view value) {
   return value == "table" || value == "simple";
 }
 
-/// The error in the value; empty if it is valid.
-std::string mistake_in(const option_spec& o, const std::string& value) {
-  const std::string name = "--" + std::string(o.name);
+result<void> check_value(const option_spec& o, const std::string& value) {
+  const auto expects = [&](std::string_view what, const std::string& hint = {}) {
+    return usage(std::format("--{} expects {} and got {}{}", o.name, what, shown(value), because(hint)));
+  };
   switch (o.kind) {
   case option_kind::count:
-    if (!config::parse_count(value))
-      return name + " expects a whole number and got " + shown(value) + because(config::count_hint(value));
+    if (!config::parse_count(value)) return expects("a whole number", config::count_hint(value));
     break;
   case option_kind::positive:
-    if (config::parse_count(value).value_or(0) == 0)
-      return name + " expects a whole number from 1 and got " + shown(value) + because(config::count_hint(value));
+    if (config::parse_count(value).value_or(0) == 0) return expects("a whole number from 1", config::count_hint(value));
     break;
   case option_kind::duration:
     if (duration_in(value).value_or(std::chrono::milliseconds(0)).count() <= 0)
-      return name + " expects a duration such as 500ms, 5s or 5 (seconds) and got " + shown(value) +
-             because(config::duration_hint(value));
+      return expects("a duration such as 500ms, 5s or 5 (seconds)", config::duration_hint(value));
     break;
   case option_kind::choice: {
     if (o.name == "output" && is_text_form(value)) break;
     const std::string choices = "|" + std::string(o.value) + "|";
-    if (value.empty() || value.contains('|') || !choices.contains("|" + value + "|"))
-      return name + " expects " + std::string(o.value) + " and got " + shown(value);
+    if (value.empty() || value.contains('|') || !choices.contains("|" + value + "|")) return expects(o.value);
     break;
   }
   default:
@@ -294,8 +292,8 @@ class parser {
       for (const std::string& word : given.original_tokens)
         if (word.starts_with(before)) is_on = truth_in(word.substr(before.size()));
     if (!is_on) return in_command(*command_, "--" + name + " expects true or false after '='");
-    const std::string mistake = mistake_in(*o, o->kind == option_kind::choice ? absl::AsciiStrToLower(text) : text);
-    if (!mistake.empty()) return in_command(*command_, mistake);
+    const result<void> valid = check_value(*o, o->kind == option_kind::choice ? absl::AsciiStrToLower(text) : text);
+    if (!valid) return in_command(*command_, valid.error().message());
     if (!applies(*o, command_->common) && find_option(command_->options, name) == nullptr) {
       out.remarks_.push_back(without_effect(*o));
       return {};
