@@ -14,8 +14,9 @@ enum class error_detail : std::uint8_t {
   force_risks_majority = 2, ///< with `force`, the change is made although the cluster may then lack a majority
   force_discards_data = 3,  ///< with `force`, the change is made although only the member has some data
   no_such_keyspace = 4,
+  changed_meanwhile = 5, ///< another request has changed the keyspace, so nothing was written
 };
-inline constexpr error_detail error_detail_last = error_detail::no_such_keyspace;
+inline constexpr error_detail error_detail_last = error_detail::changed_meanwhile;
 
 /// Continues an error's text for a user of quorumd's command line. etcd's clients have no such options. On the wire the
 /// text includes it, because clients of 0.8.0 cut that many bytes off the text.

@@ -11,6 +11,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
 #include <filesystem>
+#include <format>
 #include <unistd.h>
 
 namespace quorumd::cli {
@@ -116,10 +117,11 @@ coro::task<int> read_archive(coro::loop* loop, const invocation* in) {
   co_return co_await restore_archive(in, std::move(*all));
 }
 
-/// Empty if the command line is right.
-std::string archive_misuse(const invocation& in, const std::string& action) {
+result<void> check_archive_options(const invocation& in, const std::string& action) {
+  const auto misuse = [&action](std::string_view what) { return usage(std::format("archive {}: {}", action, what)); };
   const std::string place = action == "run" ? "to" : "from";
-  if (!in.has(place)) return "name the archive with --" + place + " DIRECTORY or --" + place + " s3://BUCKET/PREFIX";
+  if (!in.has(place))
+    return misuse(std::format("name the archive with --{0} DIRECTORY or --{0} s3://BUCKET/PREFIX", place));
   const std::pair<std::string, std::vector<std::string>> options_of[] = {
       {"run",
        {"to", "interval", "snapshot-every", "keep", "keep-all", "shorten-retention", "encrypt-to", "drop-recipients"}},
@@ -128,26 +130,27 @@ std::string archive_misuse(const invocation& in, const std::string& action) {
       {"restore", {"keyspace", "format", "force"}}};
   for (const auto& [actions, options] : options_of)
     for (const std::string& option : options)
-      if (in.has(option) && !actions.contains(action)) return "--" + option + " only works with archive " + actions;
+      if (in.has(option) && !actions.contains(action))
+        return misuse(std::format("--{} only works with archive {}", option, actions));
   std::error_code absent;
   if (action == "run" &&
       std::filesystem::is_regular_file(std::filesystem::path(in.text("to")) / archive::head_name, absent))
-    return shown(in.text("to")) + " is one history of an archive. Name the folder above it";
-  if (action != "restore") return in.argument_count() == 1 ? "" : "only 'archive restore' takes a file";
-  if (in.argument_count() == 1 || is_stream(in.argument(1))) return "name a file for the snapshot";
+    return misuse(std::format("{} is one history of an archive. Name the folder above it", shown(in.text("to"))));
+  if (action != "restore")
+    return in.argument_count() == 1 ? result<void>() : misuse("only 'archive restore' takes a file");
+  if (in.argument_count() == 1 || is_stream(in.argument(1))) return misuse("name a file for the snapshot");
   for (const std::string& identity : in.all("identity"))
     if (std::filesystem::equivalent(identity, in.argument(1), absent))
-      return shown(in.argument(1)) + " holds the secret key. Name another file for the snapshot";
-  const bool exists = !in.has("force") && ::access(in.argument(1).c_str(), F_OK) == 0;
-  return exists ? shown(in.argument(1)) + " exists already. Choose another name, or use --force" : "";
+      return misuse(std::format("{} holds the secret key. Name another file for the snapshot", shown(in.argument(1))));
+  if (in.has("force") || ::access(in.argument(1).c_str(), F_OK) != 0) return {};
+  return misuse(std::format("{} exists already. Choose another name, or use --force", shown(in.argument(1))));
 }
 
 int run_archive(const invocation& in) {
   const std::string& action = in.argument(0);
   if (action != "run" && action != "status" && action != "verify" && action != "restore")
     return complain(no_such_action(in.command(), action));
-  if (const std::string why = archive_misuse(in, action); !why.empty())
-    return complain(usage("archive " + action + ": " + why));
+  if (const auto valid = check_archive_options(in, action); !valid) return complain(valid.error());
   if (action == "run") return run_archiver(in);
   const coro::steady_clock clock;
   coro::loop loop("archive", clock);

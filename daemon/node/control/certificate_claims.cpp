@@ -99,9 +99,10 @@ void certificate_claims::check(const job& j, std::vector<std::string> unchecked,
     return owner.empty() || owner == j->what.name;
   });
   if (unchecked.empty())
-    return writer_.store(std::move(*claims), true, j->deadline, [this, j, then](request_errc why, std::string text) {
-      if (text == changed_meanwhile && context_.turn.loop.now() < j->deadline) return claim(j, then);
-      then({.error = why, .text = std::move(text)});
+    return writer_.store(std::move(*claims), true, j->deadline, [this, j, then](const keyspaces_answer& a) {
+      if (a.detail == client::error_detail::changed_meanwhile && context_.turn.loop.now() < j->deadline)
+        return claim(j, then);
+      then(a);
     });
   const std::string certificate = std::move(unchecked.back());
   unchecked.pop_back();
@@ -136,8 +137,7 @@ void certificate_claims::release(const job& j, const keyspaces_answer& refusal) 
     const auto by_another_request = [&](const std::string& c) { return is_listed(found, c); };
     if (found.error != request_errc::none || std::ranges::any_of(j->unclaimed, by_another_request))
       return j->done(refusal);
-    writer_.store(std::move(*claims), false, j->deadline,
-                  [j, refusal](request_errc, const std::string&) { j->done(refusal); });
+    writer_.store(std::move(*claims), false, j->deadline, [j, refusal](const keyspaces_answer&) { j->done(refusal); });
   });
 }
 

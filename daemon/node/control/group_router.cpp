@@ -119,10 +119,11 @@ void group_router::carry_out(job j) {
 void group_router::decide_groups(job j) {
   proposal decision = table_.listed().decide_groups(context_.arena, context_.options.groups);
   const coro::time_point deadline = j.deadline;
-  writer_.store(std::move(decision), true, deadline, [this, j = std::move(j)](request_errc why, std::string text) {
+  writer_.store(std::move(decision), true, deadline, [this, j = std::move(j)](const keyspaces_answer& a) {
     if (table_.listed().groups() != 0) return carry_out(j); // by this request, or by another
-    if (why == request_errc::none || why == request_errc::unknown) return j.done(failed(request_errc::not_applied));
-    j.done({.error = why, .text = std::move(text)});
+    if (a.error == request_errc::none || a.error == request_errc::unknown)
+      return j.done(failed(request_errc::not_applied));
+    j.done(a);
   });
 }
 

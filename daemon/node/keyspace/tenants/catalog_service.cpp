@@ -108,7 +108,7 @@ void catalog_service::update(job j, const item& found) {
   if (found.record.state != keyspace_state::ready)
     return j.done(
         refusal("the keyspace " + j.what.name + " is not loaded yet. If nobody loads it any more, delete it"));
-  if (found.record.settings != j.what.before) return j.done(refusal(changed_meanwhile));
+  if (found.record.settings != j.what.before) return j.done(changed_meanwhile());
 
   client::keyspace_record record = found.record;
   record.settings = j.what.settings;
@@ -150,8 +150,9 @@ void catalog_service::store(job j, const std::optional<client::keyspace_record>&
 }
 
 catalog_writer::receiver catalog_service::answer_of(job j) const {
-  return [this, j = std::move(j)](request_errc why, std::string text) {
-    j.done({.error = why, .text = std::move(text), .reply = rows_for(j.what)});
+  return [this, j = std::move(j)](keyspaces_answer a) {
+    a.reply = rows_for(j.what);
+    j.done(a);
   };
 }
 

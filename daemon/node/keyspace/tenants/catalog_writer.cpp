@@ -1,9 +1,16 @@
 #include "daemon/node/keyspace/tenants/catalog_writer.hpp"
 
+#include <string>
 #include <utility>
 #include <variant>
 
 namespace quorumd::node {
+
+keyspaces_answer changed_meanwhile() {
+  return {.error = request_errc::refused,
+          .text = "somebody else has changed the keyspace meanwhile. Nothing was changed: try again",
+          .detail = client::error_detail::changed_meanwhile};
+}
 
 write_request catalog_writer::write_for(proposal command, coro::time_point deadline, receiver done) {
   writing_.emplace(++last_id_, std::move(done));
@@ -23,21 +30,19 @@ void catalog_writer::store(proposal command, bool grows, coro::time_point deadli
 }
 
 void catalog_writer::wrote(const reply_to& to, const kv::result<kv::reply>& r) {
-  if (!r) return ended(to.id, request_errc::refused, r.error().message());
+  if (!r) return ended(to.id, {.error = request_errc::refused, .text = r.error().message()});
   const auto* const t = std::get_if<kv::txn_reply>(&r->body);
   const bool lost = t != nullptr && !t->succeeded;
   // The keyspaces follow the catalog after this call.
-  context_.later([this, id = to.id, lost] {
-    ended(id, lost ? request_errc::refused : request_errc::none, lost ? changed_meanwhile : "");
-  });
+  context_.later([this, id = to.id, lost] { ended(id, lost ? changed_meanwhile() : keyspaces_answer()); });
 }
 
 void catalog_writer::failed(const reply_to& to, request_errc why, std::string_view detail) {
-  ended(to.id, why, detail.empty() ? describe(why) : std::string(detail));
+  ended(to.id, {.error = why, .text = detail.empty() ? describe(why) : std::string(detail)});
 }
 
-void catalog_writer::ended(std::uint64_t id, request_errc why, std::string text) {
-  writing_.extract(id).mapped()(why, std::move(text));
+void catalog_writer::ended(std::uint64_t id, keyspaces_answer a) {
+  writing_.extract(id).mapped()(std::move(a));
 }
 
 } // namespace quorumd::node

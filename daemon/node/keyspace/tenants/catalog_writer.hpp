@@ -1,24 +1,23 @@
 #pragma once
 
+#include "daemon/node/common/members/member_answer.hpp"
 #include "daemon/node/keyspace/tenants/tenant_context.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <string>
 #include <string_view>
 
 namespace quorumd::node {
 
-inline constexpr const char* changed_meanwhile =
-    "somebody else has changed the keyspace meanwhile. Nothing was changed: try again";
+[[nodiscard]] keyspaces_answer changed_meanwhile();
 
 /// Takes commands for the operator through the log. Belongs to the group's loop.
 class catalog_writer final : private reply_sink {
  public:
   /// Called when this member's keyspaces have followed the command, or when it has failed.
-  using receiver = std::function<void(request_errc, std::string text)>;
+  using receiver = std::function<void(keyspaces_answer)>;
 
   explicit catalog_writer(tenant_context& c)
       : context_(c) {}
@@ -30,7 +29,7 @@ class catalog_writer final : private reply_sink {
   [[nodiscard]] std::size_t under_way() const { return writing_.size(); }
 
  private:
-  void ended(std::uint64_t id, request_errc why, std::string text);
+  void ended(std::uint64_t id, keyspaces_answer a);
 
   // reply_sink
   void wrote(const reply_to& to, const kv::result<kv::reply>& r) override;
