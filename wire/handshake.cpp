@@ -3,9 +3,14 @@
 #include "consensus/types/hex.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::wire {
 namespace {
+
+/// Earlier programs greet with protocol version 2 too. A member of 0.8.0 has one of these bits in any configuration:
+/// standbys under Raft, and charters of level 10 under HotStuff.
+constexpr std::uint64_t new_in_0_8 = std::uint64_t{1} << 19 | std::uint64_t{1} << 20;
 
 std::string named(const std::string& name, node_id id) {
   return name.empty() ? "node " + hex64(id.value()) : name + " (" + hex64(id.value()) + ")";
@@ -88,7 +93,6 @@ hello make_hello(const local_identity& self, node_id expected) {
   h.client_urls = self.client_urls;
   h.founding_name = self.founding_name;
   h.software = self.software;
-  h.features = self.features;
   h.members = sorted(self.members);
   h.members_index = self.members_index;
   if (self.directories.size() <= known_directories_max) h.directories = self.directories;
@@ -96,10 +100,13 @@ hello make_hello(const local_identity& self, node_id expected) {
 }
 
 std::optional<std::string> check_hello(const local_identity& self, const hello& other, node_id dialed) {
-  if (other.version_min > peer_version_max || other.version_max < peer_version_min ||
-      other.version_min > other.version_max)
-    return "protocol versions " + std::to_string(peer_version_min) + " to " + std::to_string(peer_version_max) +
-           " here, " + std::to_string(other.version_min) + " to " + std::to_string(other.version_max) + " there";
+  if (other.version_max < peer_version_min || (other.features & new_in_0_8) == 0)
+    return std::format("{} runs a version before 0.8.0. Upgrade every member to 0.8.0 first, or stop all members and "
+                       "start them all with the new version (docs/operating/upgrades.md)",
+                       named(other.name, other.id));
+  if (other.version_min > peer_version_max || other.version_min > other.version_max)
+    return std::format("protocol versions {} to {} here, {} to {} there", peer_version_min, peer_version_max,
+                       other.version_min, other.version_max);
   // The cluster id depends on the members, so name different member lists before comparing it.
   if (other.cluster_name != self.cluster_name)
     return "cluster " + self.cluster_name + " here, cluster " + other.cluster_name + " there";
@@ -124,7 +131,7 @@ log_index removed_by(const local_identity& self, const hello& other) {
   return other.cluster == self.cluster && is_no_member(self, other) ? self.members_index : log_index();
 }
 
-peer_info make_peer_info(const local_identity& self, const hello& other) {
+peer_info make_peer_info(const hello& other) {
   return {.id = other.id,
           .name = other.name,
           .client_address = other.client_address,
@@ -133,7 +140,6 @@ peer_info make_peer_info(const local_identity& self, const hello& other) {
           .boot = other.boot,
           .client_urls = other.client_urls,
           .version = std::min(other.version_max, peer_version_max),
-          .features = other.features & self.features,
           .members_index = other.members_index};
 }
 

@@ -10,53 +10,13 @@
 
 namespace quorumd::wire {
 
-/// The versions of the peer protocol that this build supports.
+/// The versions of the peer protocol that this build supports. A change that members of the last release cannot follow
+/// raises the maximum, and waits until every member greets with it (CONTRIBUTING.md).
 inline constexpr std::uint16_t peer_version_min = 2; ///< version 1 had entries of version 1
 inline constexpr std::uint16_t peer_version_max = 2;
 
-/// Supports changes of the members by joint consensus. A build without any such feature knows only the members of its
-/// configuration file.
-inline constexpr std::uint64_t feature_member_changes = 1;
-/// Supports clients' sessions (kv::session_level).
-inline constexpr std::uint64_t feature_sessions = 2;
-/// Accepts a snapshot's chunks as zstd frames (chunk_packing.hpp).
-inline constexpr std::uint64_t feature_packed_chunks = 4;
-/// Stores the priorities of members in entries of its own, and sends no commands to witnesses.
-inline constexpr std::uint64_t feature_witnesses = 8;
-/// Supports leases (kv::lease_level).
-inline constexpr std::uint64_t feature_leases = 16;
-/// Limits history by age (kv::age_level).
-inline constexpr std::uint64_t feature_history_age = 32;
-/// Accepts requests for changes of the members from other members.
-inline constexpr std::uint64_t feature_relayed_changes = 64;
-/// Sends its snapshot to another member if the leader asks for it, and accepts a snapshot from a follower.
-inline constexpr std::uint64_t feature_delegated_snapshots = 128;
-/// Accepts large frames in pieces.
-inline constexpr std::uint64_t feature_pieces = 256;
-/// Lends entries of its log to a member that has lost them.
-inline constexpr std::uint64_t feature_lent_entries = 512;
-/// Skips blocks that the receiver of a snapshot already has.
-inline constexpr std::uint64_t feature_known_blocks = 1024;
-/// It understands users and permissions (kv::auth_level).
-inline constexpr std::uint64_t feature_auth = 2048;
-/// Accepts commands beyond the usual limits (kv::large_level).
-inline constexpr std::uint64_t feature_large_requests = 4096;
-/// Its heartbeats may promise the next one, and its answers may name its patience.
-inline constexpr std::uint64_t feature_timing = 8192;
-/// Stores the timetables of members in entries of its own, and follows them as leader.
-inline constexpr std::uint64_t feature_timetables = 16384;
-/// Protects the copies that links make (kv::link_level).
-inline constexpr std::uint64_t feature_links = 32768;
-/// It knows keyspaces besides `default`.
-inline constexpr std::uint64_t feature_keyspaces = 65536;
-/// A HotStuff member knows charters of level 9, and compares its clock with the others.
-inline constexpr std::uint64_t feature_charter_level_9 = 131072;
-/// Reads packed snapshots (storage::snapshot_info), and lets the members write them.
-inline constexpr std::uint64_t feature_packed_snapshots = 262144;
-/// It knows standbys (kv::standby_level).
-inline constexpr std::uint64_t feature_standby = 524288;
-/// A HotStuff member knows charters of level 10.
-inline constexpr std::uint64_t feature_charter_level_10 = 1048576;
+/// Up to 0.8.0, a greeting had one bit for each feature. Members of 0.8.0 test them, so every greeting has them all.
+inline constexpr std::uint64_t features_of_0_8 = (std::uint64_t{1} << 21) - 1;
 
 /// A member, from the configuration, which must be equal on all nodes, or from the log.
 struct member {
@@ -88,10 +48,9 @@ struct local_identity {
   std::string name;
   quorumd::incarnation incarnation;
   boot_id boot;
-  std::string client_address; ///< host:port, as advertised
-  std::string client_urls;    ///< for etcd's API, with commas between them; empty: the address tells
-  std::string software;       ///< the version, for status
-  std::uint64_t features = 0;
+  std::string client_address;  ///< host:port, as advertised
+  std::string client_urls;     ///< for etcd's API, with commas between them; empty: the address tells
+  std::string software;        ///< the version, for status
   std::vector<member> members; ///< with this node
   log_index members_index;     ///< index of the change of members that defined them; 0: the configuration file
   bool proof_by_host = false;  ///< a member's certificate may name the host of its address instead of the member
@@ -101,7 +60,7 @@ struct local_identity {
   std::string founding_name{}; ///< see config::cluster_settings
 };
 
-/// A member's answer to a node that asks to join. An earlier version gives none, so all parts are empty.
+/// A member's answer to a node that asks to join.
 struct admission {
   node_id id;                      ///< the new member's. With a refusal: that of one that started before, or 0
   quorumd::term term;              ///< the leader's
@@ -123,7 +82,7 @@ struct hello {
   node_id expected; ///< the node that the sender wants to reach
   std::string client_address;
   std::string software;
-  std::uint64_t features = 0;
+  std::uint64_t features = features_of_0_8;
   std::vector<member> members; ///< sorted by id
   log_index members_index;
   std::string client_urls;
@@ -147,9 +106,8 @@ struct peer_info {
   quorumd::incarnation incarnation;
   boot_id boot;
   std::string client_urls{};
-  std::uint16_t version = 0;  ///< the highest that both support
-  std::uint64_t features = 0; ///< common to both
-  log_index members_index;    ///< index of the newest change of members that it knew then
+  std::uint16_t version = 0; ///< the highest that both support
+  log_index members_index;   ///< index of the newest change of members that it knew then
 };
 
 /// The greeting for the member `expected`.
@@ -166,18 +124,6 @@ struct peer_info {
 [[nodiscard]] log_index removed_by(const local_identity& self, const hello& other);
 
 /// The part of a checked greeting that the stream's owner keeps.
-[[nodiscard]] peer_info make_peer_info(const local_identity& self, const hello& other);
-
-/// The features without which a node cannot take part.
-struct required_features {
-  std::uint64_t bits = 0;
-  std::string reason;
-  std::string version; ///< the first one that has them
-
-  [[nodiscard]] bool are_in(std::uint64_t features) const { return (features & bits) == bits; }
-  [[nodiscard]] std::string refusal_of(const std::string& name) const {
-    return reason + ": upgrade " + name + " to " + version + " or later";
-  }
-};
+[[nodiscard]] peer_info make_peer_info(const hello& other);
 
 } // namespace quorumd::wire

@@ -70,7 +70,7 @@ void outbound_queue::encode_heartbeats_waiting() {
 }
 
 bool outbound_queue::too_large(std::size_t frame) const {
-  return options_.pieces && frame > ahead_;
+  return frame > ahead_;
 }
 
 /// Takes whole frames from the front: at least one, then more within the limit, up to a frame that must be split.

@@ -20,7 +20,6 @@ struct outbound_options {
   std::size_t block_bytes = std::size_t{256} * 1024;        ///< written from one class before the next choice
   std::size_t coalesce_bytes = std::size_t{64} * 1024;      ///< up to this size, all classes leave in one write
   std::size_t bulk_credit_bytes = std::size_t{1024} * 1024; ///< after this much log, one bulk frame is sent
-  bool pieces = false;                                      ///< the other end accepts large frames in pieces
 };
 
 /// The queue of one stream. It holds whole frames, encoded when they are queued, in three classes. All frames that

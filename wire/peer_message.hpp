@@ -75,7 +75,7 @@ struct snapshot_chunk {
   bool last = false;
   shared_bytes bytes; ///< at most snapshot_chunk_bytes_max
   /// 0: `bytes` are the file's own. Otherwise they are a zstd frame with this many bytes of the file, at most
-  /// snapshot_chunk_bytes_max (chunk_packing.hpp). Only for peers with feature_packed_chunks.
+  /// snapshot_chunk_bytes_max (chunk_packing.hpp).
   std::size_t packed_of = 0;
   /// 0, or the number of bytes that are not sent because the receiver has them (snapshot_known). `bytes` then contains
   /// the headers of their blocks, eight bytes each.
@@ -90,7 +90,7 @@ struct snapshot_chunk {
 /// Maximum number of blocks in one message.
 inline constexpr std::size_t snapshot_known_max = 4096;
 /// The receiver of a transfer has these blocks from other snapshots, so they need not be sent. They are identified by
-/// their headers (storage::block_head). Only for peers with feature_known_blocks.
+/// their headers (storage::block_head).
 struct snapshot_known {
   group_id group;
   std::uint64_t transfer = 0;
@@ -114,8 +114,7 @@ struct snapshot_credit {
   std::string text;
 };
 
-/// The leader tells a member to send its newest snapshot to another member, if the snapshot is new enough. Only for
-/// peers with feature_delegated_snapshots.
+/// The leader tells a member to send its newest snapshot to another member, if the snapshot is new enough.
 struct snapshot_order {
   group_id group;
   quorumd::term term;
@@ -133,7 +132,7 @@ struct snapshot_report {
 };
 
 /// Requests an entry from another member's log. The sender has lost it and cannot start without it. It requests one
-/// entry at a time. Only for peers with feature_lent_entries.
+/// entry at a time.
 struct entry_query {
   group_id group;
   quorumd::term term;
@@ -164,7 +163,7 @@ struct status_answer {
 inline constexpr std::size_t status_bytes_max = std::size_t{64} * 1024;
 
 /// A client's request for the leader, forwarded by another member, and its answer. Both have the form of the client
-/// protocol (daemon/client), which this folder does not interpret. Only for peers with feature_relayed_changes.
+/// protocol (daemon/client), which this folder does not interpret.
 struct relay_request {
   std::uint64_t id = 0;
   group_id group;

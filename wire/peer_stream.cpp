@@ -16,13 +16,12 @@ using boost::system::result;
 
 constexpr std::size_t unsent_least = 4096; // in the kernel
 
-outbound_options queue_options(const transport_options& o, const peer_info& peer) {
+outbound_options queue_options(const transport_options& o) {
   outbound_options q;
   q.pause_bytes = o.queue_pause_bytes;
   q.bytes_max = o.queue_bytes_max;
   q.block_bytes = o.block_bytes;
   q.coalesce_bytes = o.coalesce_bytes;
-  q.pieces = (peer.features & feature_pieces) != 0;
   return q;
 }
 
@@ -39,7 +38,7 @@ peer_stream::peer_stream(coro::loop& l, const transport_options& o, std::unique_
     , dialed_here_(dialed_here)
     , events_(events)
     , counters_(counters)
-    , queue_(queue_options(o, info_))
+    , queue_(queue_options(o))
     , pace_(o.heartbeat / 2, o.block_bytes)
     , unsent_max_(o.unsent_bytes_max)
     , window_(std::make_shared<inbound_window>(l, o.inbound_bytes_max))

@@ -355,14 +355,6 @@ void transport::set_members(log_index index, std::vector<member> members, const 
   impl_->set_members(index, std::move(members), reachable);
 }
 
-void transport::require(required_features r) {
-  impl_->loop.assert_here();
-  impl_->required = std::move(r);
-  for (const auto& p : impl_->peers)
-    if (peer_stream* const s = p->current.get(); s != nullptr && !impl_->required.are_in(s->info().features))
-      s->end(goodbye::cause::error, impl_->required.refusal_of(s->info().name));
-}
-
 void transport::disconnect(node_id id, const std::string& reason) {
   impl_->loop.assert_here();
   transport_peer* p = impl_->find(id);

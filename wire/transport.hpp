@@ -171,8 +171,6 @@ class transport final : public peer_sender {
   [[nodiscard]] std::vector<peer_counters> counters() const;
   /// Closes the stream to the member. The transport then dials it again.
   void disconnect(node_id id, const std::string& reason);
-  /// Ends the streams of nodes that lack the features, and refuses their handshakes.
-  void require(required_features r);
 
  private:
   class impl;

@@ -108,7 +108,6 @@ class transport::impl {
   std::atomic<node_id> leader{};
   std::atomic<coro::duration> patience{};
   absences absent;
-  required_features required;
   std::vector<std::unique_ptr<coro::acceptor>> acceptors;
   std::vector<std::unique_ptr<transport_peer>> peers; ///< all nodes ever met; never removed
 

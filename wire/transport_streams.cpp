@@ -101,7 +101,6 @@ std::optional<goodbye> transport::impl::objection(const coro::stream& s, const h
   if (known != self.members.end() && knows_earlier_start(self, other)) handler_.on_started_before(known->address);
   std::optional<std::string> reason = check_hello(self, other, dialed);
   if (!reason) reason = objection_to_stranger(s, other);
-  if (!reason && !required.are_in(other.features)) reason = required.refusal_of(other.name);
   if (!reason) reason = handler_.check_incarnation(other.id, other.incarnation, other.members_index);
   if (!reason) return std::nullopt;
   return goodbye{refused, std::move(*reason), dialed ? log_index() : removed_by(self, other)};
@@ -179,7 +178,7 @@ coro::task<bool> transport::impl::await_own_dial(node_id id) {
 
 bool transport::impl::adopt(transport_peer& p, greeting& g, const hello& other, bool dialed_here) {
   if (judge(p, other.boot, dialed_here) == verdict::duplicate) return false;
-  peer_info info = make_peer_info(options_.self, other);
+  peer_info info = make_peer_info(other);
   if (const peer_stream* holder = p.incumbent()) {
     const bool same = holder->info().boot == info.boot;
     const std::string why = same ? "another stream of the pair took its place" : "the member restarted";

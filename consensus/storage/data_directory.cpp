@@ -189,8 +189,6 @@ result<void> check_log_is_there(file_system& fs, log_extent& extent, const std::
                "or treat this member as lost (docs/operating/troubleshooting.md says how to go on)");
 }
 
-constexpr const char* packed_name = "packed";
-
 // A marker is a file whose existence says something. Each change of it is durable.
 
 result<bool> has_marker(file_system& fs, const std::string& marker) {
@@ -333,15 +331,6 @@ result<void> write_corruption_marker(file_system& fs, const std::string& path, c
     return replace_file(fs, join(path, corruption_marker_name(group)),
                         bytes_of(why.substr(0, corruption_marker_bytes_max)));
   return remove_marker(fs, join(path, corruption_marker_name(group)));
-}
-
-result<bool> has_packed_marker(file_system& fs, const std::string& path) {
-  return has_marker(fs, join(path, packed_name));
-}
-
-result<void> set_packed_marker(file_system& fs, const std::string& path, bool exists) {
-  if (exists) return create_marker(fs, join(path, packed_name));
-  return remove_marker(fs, join(path, packed_name));
 }
 
 result<bool> has_diverged(file_system& fs, const std::string& path, group_id group) {

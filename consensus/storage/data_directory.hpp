@@ -87,11 +87,6 @@ inline constexpr const char* member_key_name = "member.key";
 [[nodiscard]] result<void> write_corruption_marker(file_system& fs, const std::string& path, const std::string& why,
                                                    group_id group = group_id(1));
 
-/// Whether the file `packed` exists: all members have supported packed snapshots, and this one counts on that.
-[[nodiscard]] result<bool> has_packed_marker(file_system& fs, const std::string& path);
-/// Creates or removes that file durably. It is empty, so it needs no space.
-[[nodiscard]] result<void> set_packed_marker(file_system& fs, const std::string& path, bool exists);
-
 /// Whether the file `diverged` exists: the group's log has committed entries that the cluster's leader lacks.
 [[nodiscard]] result<bool> has_diverged(file_system& fs, const std::string& path, group_id group);
 /// Creates that file durably. It is empty, so it needs no space.

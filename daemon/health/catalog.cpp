@@ -41,7 +41,6 @@ constexpr std::array<kind, static_cast<std::size_t>(code::invalid_messages) + 1>
     unready(code::waiting_to_join, "waiting_to_join", joining_anchor),
     unready(code::joining, "joining", joining_anchor),
     {code::mixed_versions, "mixed_versions", "mixed-versions"},
-    {code::stays_packed, "stays_packed", "mixed-versions"},
     {code::clock_skew, "clock_skew", "clock-skew"},
     {code::corrupt, "corrupt", "corrupt-a-member-differs-from-the-others", alarm::corrupt, true},
     {code::diverged, "diverged", "only-one-member-has-writes-that-the-cluster-has-lost", alarm::corrupt, true},

@@ -32,7 +32,6 @@ enum class code : std::uint8_t {
   waiting_to_join,
   joining,
   mixed_versions,
-  stays_packed,
   clock_skew,
   // Their data.
   corrupt,

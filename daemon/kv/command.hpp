@@ -275,14 +275,11 @@ inline constexpr std::uint16_t large_level = 7;
 inline constexpr std::uint16_t link_level = 8;
 /// The level from which on a cluster may have keyspaces besides `default`.
 inline constexpr std::uint16_t keyspace_level = 9;
-/// The level from which on a store may be a standby.
+/// The level from which on a store may be a standby. It includes all lower ones except keyspace_level, because a
+/// cluster without keyspaces must not get their stricter rights.
 inline constexpr std::uint16_t standby_level = 10;
 /// The highest level that this version knows.
 inline constexpr std::uint16_t level_max = standby_level;
-/// A level includes the lower ones, except that a cluster without keyspaces must not get their stricter rights.
-[[nodiscard]] constexpr bool includes_level(std::uint16_t level, std::uint16_t other) {
-  return level >= other && (level != standby_level || other != keyspace_level);
-}
 /// The key of a copy's mark is mark_keys and the copy's prefix.
 inline constexpr std::string_view mark_keys = "quorumd-link/mark/";
 inline constexpr std::size_t mark_bytes_max = 4096;

@@ -125,7 +125,8 @@ result<reply> store::apply(log_index index, const command& c, const session_call
 }
 
 void store::start(const put& p) {
-  result<void> ok = copies() ? copies_.check(p) : result<void>();
+  const bool meets_marks = !copies_.all().empty() || p.key.starts_with(mark_keys);
+  result<void> ok = meets_marks && copies() ? copies_.check(p) : result<void>();
   if (ok) ok = check(p);
   if (!ok) {
     outcome_ = ok.error();
@@ -215,7 +216,7 @@ void store::start(const pass_time& t) {
 
 void store::start(const raise_level& r) {
   if (r.level == standby_level) standby_.support();
-  level_ = std::max(level_, r.level == standby_level ? link_level : r.level); // see includes_level()
+  level_ = std::max(level_, r.level == standby_level ? link_level : r.level); // see standby_level
   outcome_ = reply{current_, done_reply{}};
 }
 

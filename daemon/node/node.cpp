@@ -14,7 +14,7 @@ namespace quorumd::node {
 node::node(node_options o, environment s)
     : options_(std::move(o))
     , outside_(s) {
-  options_.group.memory = std::make_shared<memory_budget>(options_.self.name, outside_.heap);
+  options_.group.memory = std::make_shared<memory_budget>(options_.self.name, outside_.heap, !options_.hotstuff);
   options_.group.conditions = std::make_shared<health::board>();
   set_memory_limit(options_.memory_bytes);
 }
@@ -49,14 +49,6 @@ storage::result<void> node::recover(const recovery_progress& progress, peer_repa
   raft.tick_us =
       static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::microseconds>(options_.group.tick).count());
   options_.transport.election_timeout = options_.group.tick * raft.election_ticks;
-  options_.self.features |= wire::feature_member_changes | wire::feature_sessions | wire::feature_packed_chunks |
-                            wire::feature_witnesses | wire::feature_leases | wire::feature_history_age |
-                            wire::feature_relayed_changes | wire::feature_delegated_snapshots | wire::feature_pieces |
-                            wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_auth |
-                            wire::feature_large_requests | wire::feature_timing | wire::feature_timetables |
-                            wire::feature_links | wire::feature_keyspaces | wire::feature_packed_snapshots |
-                            wire::feature_standby;
-  options_.self.features &= ~options_.hidden_features;
 
   if (storage::has_member_key(outside_.files, options_.data_dir))
     return storage::error(storage::error_code::foreign, options_.data_dir,
@@ -64,9 +56,6 @@ storage::result<void> node::recover(const recovery_progress& progress, peer_repa
   node_recovery from(recovery(), {.files = outside_.files, .entropy = outside_.entropy, .observer = outside_.observer});
   auto recovered = from.run(progress, repair);
   if (!recovered) return recovered.error();
-  const auto is_packed = storage::has_packed_marker(outside_.files, options_.data_dir);
-  if (!is_packed) return is_packed.error();
-  options_.group.memory->set_packed(*is_packed);
   directory_ = std::move(recovered->directory);
   wal_ = std::move(recovered->wal);
   members_differ_ = std::move(recovered->members_differ);
@@ -100,7 +89,6 @@ storage::result<void> node::recover_hotstuff(const recovery_progress& progress) 
   options_.transport.election_timeout = c.timeout;
   options_.transport.heartbeat = c.timeout / 3; // a stream is probed after one timeout, and closed after two
   options_.transport.bounds_delay = true;
-  options_.self.features = wire::feature_pieces | wire::feature_charter_level_9 | wire::feature_charter_level_10;
   const recovery_options from = recovery();
   auto recovered = hotstuff_recovery(from, c, {outside_.files, outside_.entropy, outside_.observer}).run(progress);
   if (!recovered) return recovered.error();

@@ -37,8 +37,6 @@ struct node_options {
   group_options group;                     ///< the node sets self, seed and members
   std::uint64_t memory_bytes = 0;          ///< the limit of the process; 0: none
   std::size_t recovery_threads = 1;        ///< see recovery_options
-  /// Features (wire/handshake.hpp) that the node hides from others, like an earlier version.
-  std::uint64_t hidden_features = 0;
   /// The node ends if it has no history yet, and another member knows an earlier data directory of it.
   bool ends_if_started_before = false;
 };

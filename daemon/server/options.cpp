@@ -138,7 +138,6 @@ node::node_options node_options_of(const config::settings& s) {
   o.group.snapshots.trailing_entries = s.storage.trailing_entries;
   o.group.snapshots.trailing_bytes = s.storage.trailing_bytes;
   o.group.snapshots.rate = s.storage.snapshot_rate;
-  if (s.storage.snapshot_format == config::snapshot_format::plain) o.hidden_features |= wire::feature_packed_snapshots;
   o.group.snapshots.stagger = o.self.id.value();
   o.group.snapshots.uses_tls = uses_tls(s.tls);
   o.group.consistency.every = s.storage.consistency_check;

@@ -117,7 +117,7 @@ void have_charter(plan& o, prng p) {
   o.charter = std::move(charter);
   o.first_witness = o.learners = false;
   o.lease_ticks = 0;
-  o.absent = o.earlier_starts = o.load.compacts = o.crash_candidates_per_mille = 0;
+  o.absent = o.load.compacts = o.crash_candidates_per_mille = 0;
   o.group.timing = {};
   o.load.deadline_most = std::max<coro::duration>(o.load.deadline_most, 3s);
 }
@@ -171,8 +171,8 @@ void become_large(plan& o, prng p) {
 }
 
 void draw_axes(plan& o, const seeds::of_plan& root) {
-  // Narrow links are sized for small values, and an earlier version cannot cut a large one into pieces.
-  const bool takes_megabytes = o.network.bytes_a_second == 0 && o.earlier_starts == 0 && o.slow_member == 0;
+  // Narrow links are sized for small values.
+  const bool takes_megabytes = o.network.bytes_a_second == 0 && o.slow_member == 0;
   if (prng last = root.fork(133); last.below(5) < 2) {
     const auto f = static_cast<lasting_fault>(last.between(1, lasting_names.size() - 1));
     if (takes_megabytes || f != lasting_fault::narrow_uplinks) have_lasting_fault(o, f);

@@ -119,7 +119,6 @@ void cluster::boot(machine& m) {
   ++m.starts;
   clock_.record("boot", m.id.value(), m.starts);
   if (m.starts > 1) ++counters_[counter::restarts];
-  if (m.starts <= plan_.earlier_starts) ++counters_[counter::earlier_versions];
   m.crashed = false;
   m.ends(told::topic::down);
   if (m.starts > 1 && !m.has_damaged_end && !m.is_damaged) { // a start may refuse a second damage

@@ -39,7 +39,6 @@ constexpr std::array paired_features{
     feature{"backups", [](const plan& p) { return p.load.backups; }},
     feature{"read-leases", [](const plan& p) { return p.lease_ticks != 0; }},
     feature{"timing", [](const plan& p) { return p.measures_timing(); }},
-    feature{"upgrade", [](const plan& p) { return p.earlier_starts != 0; }},
     feature{"edits", [](const plan& p) { return p.edits_per_mille != 0; }},
     feature{"narrow", [](const plan& p) { return p.network.bytes_a_second != 0; }},
 };
@@ -91,8 +90,8 @@ std::string_view fault_name(std::size_t bit) {
 
 bool can_meet(std::string_view feature, std::string_view fault) {
   if (feature == "hotstuff" && (fault.ends_with("candidate") || fault == "split" || fault == "lasting-elections"))
-    return false; // these aim at Raft's steps
-  if (fault == "lasting-narrow" && (feature == "narrow" || feature == "upgrade")) return false; // see draw_axes()
+    return false;                                                     // these aim at Raft's steps
+  if (fault == "lasting-narrow" && feature == "narrow") return false; // see draw_axes()
   if (feature == "narrow" && (fault == "lasting-unread" || fault == "lasting-settings")) return false;
   if (feature == "hotstuff" && std::ranges::count(act_names, fault) != 0 && fault != "damaged-snapshots")
     return false; // the product refuses them, or they need a new key

@@ -48,39 +48,19 @@ TEST_CASE("a change of one setting at a cluster's start keeps the other configur
   CHECK_FALSE(store.is_lenient());
 }
 
-TEST_CASE("a leader that enforces its settings adds the limit of age when the last member is upgraded") {
+TEST_CASE("a leader that enforces its settings sets the limit of age in a new cluster") {
   plan p;
   p.seed = 1;
   p.group.enforces_settings = true;
   p.group.initial.keep_for_ms = 1000;
-  p.earlier_starts = 1;
-  p.earlier_lacks = wire::feature_history_age;
   test_cluster w(p);
-  const node_id last = w.cluster().leader();
+  w.go_on(2s);
   for (const node_id id : w.cluster().ids()) {
-    if (id != last) w.cluster().stop(id, 1s, 10ms);
-    w.go_on(1s);
+    const kv::store& store = w.cluster().the_node(id).the_keyspace().store();
+    CHECK(store.settings() == p.group.initial);
+    CHECK(kv::has_level(store, kv::level_max));
+    CHECK_FALSE(kv::has_level(store, kv::keyspace_level));
   }
-  w.cluster().stop(last, 1s, 6s);
-  REQUIRE(w.until([&] { return w.cluster().down(last) && w.cluster().leader(); }, 2s));
-  const node_id leader = w.cluster().leader();
-  const kv::store& store = w.cluster().the_node(leader).the_keyspace().store();
-  w.add(kv::configure{.keep_revisions = 77});
-  w.submit();
-  REQUIRE(w.until([&] { return w.answered() == 1; }, 4s));
-  CHECK(store.settings()->keep_for_ms == 0);
-  SUBCASE("alone") {}
-  SUBCASE("a client that sets that limit at once has the last word") {
-    REQUIRE(w.until([&] { return store.level() >= kv::age_level; }, 8s));
-    REQUIRE(store.settings()->keep_for_ms == 0);
-    p.group.initial.keep_for_ms = 5000;
-    w.add(kv::configure{.keep_for_ms = 5000});
-    w.submit();
-  }
-  w.go_on(8s);
-  CHECK(w.cluster().leader() == leader);
-  p.group.initial.keep_revisions = 77;
-  CHECK(store.settings() == p.group.initial);
 }
 
 TEST_CASE("a new leader that enforces its settings does not undo a change that it has acknowledged") {

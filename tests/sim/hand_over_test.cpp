@@ -127,34 +127,4 @@ TEST_CASE("a leader that stops without a successor does not wait for its grace t
   CHECK(w.until([&] { return w.cluster().down(leader); }, 3s));
 }
 
-TEST_CASE("a follower refuses what its leader's version cannot read, and names the leader") {
-  plan p = with_room(1);
-  p.earlier_starts = 1;
-  p.earlier_lacks = wire::feature_leases | wire::feature_auth | wire::feature_large_requests;
-  p.wal.segment_bytes = std::size_t{4} << 20;
-  test_cluster w(p);
-  w.go_on(1s);
-  const node_id leader = w.cluster().leader();
-  const node_id upgraded = w.follower();
-  w.cluster().stop(upgraded, 10s, 10ms);
-  w.go_on(2s);
-  REQUIRE(w.cluster().leader() == leader);
-  const auto answer_to = [&](const kv::command& c) {
-    w.add(c);
-    w.submit_to(upgraded);
-    REQUIRE(w.until([&] { return w.all_answered(); }, 5s));
-    return w.last_failure();
-  };
-  const std::string lacks = name_of(leader) + " runs a version that knows no ";
-  CHECK(answer_to(kv::put{.key = "key", .value = "value", .lease = {}}) == "");
-  const std::uint64_t bytes = w.cluster().network().counters().bytes;
-  CHECK(answer_to(kv::put{.key = "key", .value = std::string(3'000'000, 'v'), .lease = {}}) ==
-        lacks + "requests above 1.5 MiB or 128 operations: upgrade it first");
-  CHECK(w.cluster().network().counters().bytes - bytes < 100'000);
-  CHECK(answer_to(kv::auth_command{kv::add_user{.name = "zoe", .password = {}}}) ==
-        lacks + "users and permissions: upgrade it first");
-  CHECK(answer_to(kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(7)}) ==
-        lacks + "leases: upgrade it first");
-}
-
 } // namespace quorumd::sim

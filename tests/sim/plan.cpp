@@ -251,7 +251,7 @@ void become_restless(plan& o, prng p) {
 void speak_etcd(plan& o, prng p) {
   o.load.api_clients = p.between(1, 3);
   o.load.informers = p.between(1, 2);
-  if (o.network.bytes_a_second != 0 || o.earlier_starts != 0 || p.below(6) != 0) return;
+  if (o.network.bytes_a_second != 0 || p.below(6) != 0) return;
   become_large(o, p.fork(1));
   o.load.large_per_mille = 300;
   o.load.large_bytes_max = std::uint64_t{400} * 1024;
@@ -331,7 +331,6 @@ std::string describe(const plan& p) {
   number("lines", p.load.lines);
   number("clients of etcd's API", p.load.api_clients);
   number("that list and watch", p.load.informers);
-  number("starts of an earlier version", p.earlier_starts);
   number("edited files per mille", p.edits_per_mille);
   number("port: inflight", p.port.inflight_max);
   number("of a client", p.port.session.inflight_max);
@@ -436,11 +435,6 @@ plan draw_plan(const seeds& s) {
   if (load.below(3) == 0) forget_soon(o.group, root.fork(58));
   prng restless = root.fork(59);
   if (o.spares != 0 && restless.below(4) == 0) become_restless(o, restless);
-  prng versions = root.fork(54);
-  const bool whole_frames_pass = o.network.bytes_a_second == 0 && o.load.large_per_mille == 0; // and delay no heartbeat
-  if (whole_frames_pass && versions.below(4) == 0) o.earlier_starts = versions.between(1, 3);
-  // The reply to a forwarded write is one such frame, and may have all keys.
-  if (o.earlier_starts != 0) o.load.value_bytes_max = std::min(o.load.value_bytes_max, 65536 / o.load.keys);
   prng files = root.fork(80);
   if (files.below(3) == 0) o.edits_per_mille = files.pick(std::array<std::uint64_t, 3>{200, 500, 1000});
   if (root.fork(92).below(4) == 0) speak_etcd(o, root.fork(93));

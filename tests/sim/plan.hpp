@@ -170,10 +170,6 @@ struct plan {
   coro::duration calm = std::chrono::milliseconds(500); ///< the quiet time at the end
   coro::duration trouble = std::chrono::seconds(6);     ///< the time with faults
 
-  /// For other nodes, this many first starts of each node look like an earlier version. Later ones look like this
-  /// version.
-  std::uint64_t earlier_starts = 0;
-  std::uint64_t earlier_lacks = 0;   ///< features that such a version lacks beyond the usual ones
   std::uint64_t edits_per_mille = 0; ///< restarts with an edited configuration file
   bool false_rows = false;           ///< a test changes the states that members hear from each other
   bool adds_witnesses = false;       ///< among new members; then no disk is lost

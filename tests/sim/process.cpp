@@ -21,12 +21,6 @@ prng draw(const scheduler& clock, node_id id, std::uint64_t start, std::uint64_t
   return clock.random().fork(1000 + id.value()).fork(start).fork(what);
 }
 
-/// Features that a version with sessions, witnesses and leases may lack. They concern the transfer of snapshots,
-/// frames, lost entries and timing.
-constexpr std::uint64_t later_features =
-    wire::feature_packed_chunks | wire::feature_delegated_snapshots | wire::feature_pieces |
-    wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_timing | wire::feature_packed_snapshots;
-
 } // namespace
 
 std::string name_of(node_id id) {
@@ -104,7 +98,6 @@ storage::result<void> process::open(node::peer_repair* repair) {
   o.group.id_of = [](std::string_view name, log_index) { return node_id(std::strtoull(name.data() + 1, nullptr, 10)); };
   o.group.transfers.pack = (plan_.packers >> id_.value() % 64 & 1) != 0;
   if (plan_.staggered) o.group.snapshots.stagger = id_.value();
-  if (start_ <= plan_.earlier_starts) o.hidden_features = later_features | plan_.earlier_lacks;
   if (file_ != nullptr) file_->apply(o);
   for (extension* const e : extensions_) e->configure(o);
   o.ends_if_started_before = heeds_earlier_start_;

@@ -238,17 +238,6 @@ TEST_CASE("rights by state: a member that stops") {
   }
 }
 
-TEST_CASE("rights by state: members of an older version") {
-  plan p = guarded_plan();
-  p.earlier_starts = 1;
-  guarded_cluster w(p);
-  w.guard();
-  const node_id upgraded = w.follower();
-  w.cluster().crash(upgraded, false, 10ms, "it is upgraded");
-  w.go_on(1s);
-  for (const node_id id : w.cluster().members()) CHECK(w.refuses(id, 2));
-}
-
 TEST_CASE("a learner is not promoted before it has the snapshot, or while it lacks many bytes") {
   bool by_snapshot = false;
   SUBCASE("from the log") {}

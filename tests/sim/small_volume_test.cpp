@@ -127,14 +127,14 @@ TEST_CASE("history yields if long keys make its snapshot too large for the volum
   p.nodes = 1;
   p.snapshot_worker.per_mib = 5ms;
   p.group.initial.history_bytes_max = 64 * mebibyte;
-  p.group.snapshots.every_entries = 50'050;
-  p.earlier_starts = 1; // it then writes plain snapshots, which do not compress the repeated key
+  p.group.snapshots.every_entries = 515;
+  p.group.snapshots.slice_bytes = 65'536; // a block has one version, so compression does not find the repetition
   world w(p);
   const node_id id = w.cluster().leader();
-  const std::string key(1000, 'k');
-  for (int round = 0; round != 501; ++round) {
-    if (round == 500) w.cluster().disk(id).set_capacity(w.cluster().disk(id).used_bytes() + 35 * mebibyte);
-    for (int n = 0; n != 100; ++n) w.add(kv::put{.key = key, .value = "v", .lease = {}});
+  const std::string key = testing::noise(100'000, 1);
+  for (int round = 0; round != 26; ++round) {
+    if (round == 25) w.cluster().disk(id).set_capacity(w.cluster().disk(id).used_bytes() + 35 * mebibyte);
+    for (int n = 0; n != 20; ++n) w.add(kv::put{.key = key, .value = "v", .lease = {}});
     w.submit();
     REQUIRE(w.until([&] { return w.all_answered(); }, 20s));
   }

@@ -95,45 +95,6 @@ TEST_CASE("a transfer continues after its stream breaks, and succeeds although t
   CHECK(files_of(w, behind, ".part").empty());
 }
 
-// Received data belongs to the file, compressed or not. So a compressed transfer is resumed like any other.
-TEST_CASE("a compressed transfer needs few bytes, and continues after its stream breaks") {
-  plan p = slow_snapshots();
-  p.packers = UINT64_MAX;
-  p.earlier_starts = 1;
-  world w(std::move(p));
-  // One member keeps its earlier version, so that the files are plain and only the transfer compresses them.
-  const node_id earlier = w.cluster().leader();
-  for (const node_id id : w.cluster().members()) {
-    if (id == earlier) continue;
-    w.cluster().crash(id, false, 100ms, "the test");
-    w.go_on(5s);
-  }
-  node::node& n = w.cluster().the_node(earlier);
-  n.call([&n](node::keyspace&) {
-    n.the_control_plane().admin().transfer({}, n.group_loop().now() + 2s, [](const node::member_answer&) {});
-  });
-  w.go_on(5s);
-  const node_id leader = w.cluster().leader();
-  REQUIRE(leader != earlier);
-  const std::vector<node_id> all = w.cluster().members();
-  const node_id behind = *std::ranges::find_if(all, [&](node_id id) { return id != leader && id != earlier; });
-  w.cluster().crash(behind, false, 10'000h, "the test");
-  const std::string value(mebibyte / 4, 'v');
-  for (int i = 0; i != 48; ++i) w.add(kv::put{.key = "key" + std::to_string(i), .value = value, .lease = {}});
-  w.submit();
-  REQUIRE(w.until([&] { return w.core(leader).first_index() > log_index(40); }, 1000s));
-  w.cluster().heal();
-  REQUIRE(arrived(w, behind, 6 * mebibyte));
-  w.cluster().network().cut(leader.value(), behind.value());
-  CHECK(w.until([&] { return w.caught_up(behind); }, 400s));
-  CHECK(w.counts()[counter::snapshots_installed] == 1);
-  CHECK(w.counts()[counter::snapshots_broken] == 1);
-  const node::snapshot_traffic& sent = w.cluster().the_node(leader).the_group().metrics().snapshots_sent;
-  CHECK(sent.file_bytes >= bytes_of(w, leader, ".snap"));
-  CHECK(sent.file_bytes < 13 * mebibyte); // otherwise more than half of it would have been sent twice
-  CHECK(sent.wire_bytes < sent.file_bytes / 20);
-}
-
 // The leader's own disk is damaged. The leader reads its file again only after the receiver refuses it.
 TEST_CASE("a leader with a damaged snapshot takes a new one, even without new writes, and sends it") {
   for (const std::uint64_t offset : {std::uint64_t{20}, std::uint64_t{2} * mebibyte}) {

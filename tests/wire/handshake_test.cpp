@@ -19,7 +19,6 @@ local_identity identity(std::uint64_t id) {
   self.incarnation = incarnation(100 + id);
   self.boot = boot_id(200 + id);
   self.client_address = "127.0.0.1:2379";
-  self.features = 0b0110;
   for (std::uint64_t m = 1; m <= 3; ++m)
     self.members.push_back({node_id(m), "n" + std::to_string(m), "127.0.0.1:1238" + std::to_string(m)});
   return self;
@@ -34,18 +33,39 @@ std::string refusal(const std::function<void(hello&)>& change, node_id dialed = 
 
 } // namespace
 
-// Two nodes of one cluster accept each other and find their common features.
+// Two nodes of one cluster accept each other and find their common version.
 TEST_CASE("members of one cluster accept each other") {
   CHECK(refusal([](hello&) {}) == "accepted");
   CHECK(refusal([](hello&) {}, node_id()) == "accepted");
   hello other = make_hello(identity(2), node_id(1));
-  other.features = 0b0011;
   other.version_max = 9;
-  const peer_info info = make_peer_info(identity(1), other);
-  CHECK(info.features == 0b0010);
+  const peer_info info = make_peer_info(other);
   CHECK(info.version == peer_version_max);
   CHECK(info.id == node_id(2));
   CHECK(info.client_address == "127.0.0.1:2379");
+}
+
+// The numbers are those of 0.8.0, which must not change with this program's constants.
+TEST_CASE("members of 0.8.0 are accepted, and find all their features in the greeting") {
+  constexpr std::uint64_t raft = 0x0D'FFFF;
+  constexpr std::uint64_t raft_with_plain_snapshots = 0x09'FFFF;
+  constexpr std::uint64_t hotstuff = 0x12'0100;
+  const hello own = make_hello(identity(1), node_id(2));
+  CHECK(own.version_min == 2);
+  for (const std::uint64_t features : {raft, raft_with_plain_snapshots, hotstuff}) {
+    CHECK((own.features & features) == features);
+    CHECK(refusal([&](hello& h) { h.features = features; }) == "accepted");
+  }
+}
+
+TEST_CASE("a member before 0.8.0 is refused with the ways to upgrade") {
+  const std::string expected =
+      "n2 (0000000000000002) runs a version before 0.8.0. Upgrade every member to 0.8.0 first, or stop all members and "
+      "start them all with the new version (docs/operating/upgrades.md)";
+  CHECK(refusal([](hello& h) { h.features = 0x01'FFFF; }) == expected); // 0.7.0 under Raft
+  CHECK(refusal([](hello& h) { h.features = 0x02'0100; }) == expected); // 0.7.0 under HotStuff
+  CHECK(refusal([](hello& h) { h.features = 0; }) == expected);
+  CHECK(refusal([](hello& h) { h.version_min = h.version_max = 1; }) == expected);
 }
 
 TEST_CASE("the order of members does not matter") {

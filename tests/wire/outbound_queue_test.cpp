@@ -126,10 +126,10 @@ TEST_CASE("a large frame is a block of its own") {
   CHECK(write_next(q) == "m");
 }
 
-// A frame that would delay control too long is split, if the other end accepts pieces.
+// A frame that would delay control too long is split.
 TEST_CASE("only control frames go between the pieces of a large frame") {
   for (const traffic t : {traffic::log, traffic::bulk}) {
-    outbound_queue q({.pieces = true});
+    outbound_queue q;
     q.set_ahead(2 * small);
     put(q, t, 'L', 5 * small);
     receiver r;
@@ -157,7 +157,7 @@ TEST_CASE("only control frames go between the pieces of a large frame") {
 // A block of small frames must not include a large frame that follows them.
 TEST_CASE("a large frame after small ones is split too") {
   for (const traffic t : {traffic::log, traffic::bulk}) {
-    outbound_queue q({.pieces = true});
+    outbound_queue q;
     q.set_ahead(2 * small);
     put(q, t, 'l');
     put(q, t, 'L', 5 * small);
@@ -172,15 +172,6 @@ TEST_CASE("a large frame after small ones is split too") {
     }
     CHECK(got == "lLm");
   }
-}
-
-// The other end does not support pieces.
-TEST_CASE("a large frame stays whole if the other end accepts no pieces") {
-  outbound_queue q;
-  q.set_ahead(2 * small);
-  put(q, traffic::log, 'L', 5 * small);
-  CHECK(q.next().size() == 5 * small);
-  CHECK(write_next(q) == "L");
 }
 
 // All frames of one write delay a control frame that is queued later.
@@ -284,10 +275,8 @@ TEST_CASE("a full queue requests a pause and drops nothing") {
 TEST_CASE("any interleaving keeps frames whole and classes in order") {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     sampler s(seed);
-    outbound_queue q({.block_bytes = 8 * (1 + s.below(200)),
-                      .coalesce_bytes = s.below(2000),
-                      .bulk_credit_bytes = 4096,
-                      .pieces = seed % 2 == 0});
+    outbound_queue q(
+        {.block_bytes = 8 * (1 + s.below(200)), .coalesce_bytes = s.below(2000), .bulk_credit_bytes = 4096});
     std::string sent[traffic_classes];
     std::vector<std::byte> wire;
     for (int step = 0; step < 400; ++step) {

@@ -337,29 +337,21 @@ TEST_CASE("a frame that begins with the greeting may end later") {
   CHECK(a.seen.count("down n2") == 0);
 }
 
-// Large messages are split for nodes that support it, and arrive complete.
+// Large messages are split, and arrive complete.
 TEST_CASE("a large message arrives in pieces") {
   world w;
-  const auto options = [](std::uint64_t id) {
-    transport_options o = options_for(id);
-    o.self.features = feature_pieces;
-    return o;
-  };
   const std::size_t large = std::size_t{300} * 1024;
-  rig_node a(w.loop, w.net, options(1));
-  for (const std::uint64_t features : {feature_pieces, std::uint64_t{0}}) {
+  rig_node a(w.loop, w.net, options_for(1));
+  {
     raw_peer other(a.port());
-    hello h = greeting_of(2, 1, features + 1);
-    h.features = features;
-    other.say_hello(h);
+    other.say_hello(greeting_of(2, 1, 1));
     REQUIRE(other.hear_hello().has_value());
-    REQUIRE(a.seen.saw("up n2 boot " + std::to_string(features + 1)));
+    REQUIRE(a.seen.saw("up n2 boot 1"));
     a.wire->send(n2, append_numbered(1, large));
-    const std::size_t first = other.hear().size();
-    CHECK((features == 0 ? first > large : first < 2 * line_pace::first_bytes));
+    CHECK(other.hear().size() < 2 * line_pace::first_bytes);
   }
   w.net.set("n1", 0);
-  rig_node b(w.loop, w.net, options(3));
+  rig_node b(w.loop, w.net, options_for(3));
   REQUIRE(a.seen.saw("up n3"));
   std::vector<std::string> sent;
   for (std::uint64_t number = 1; number <= 20; ++number) {
@@ -374,14 +366,11 @@ TEST_CASE("a large message arrives in pieces") {
 TEST_CASE("data waits for the send window, and control does not") {
   world w;
   transport_options o = options_for(1);
-  o.self.features = feature_pieces;
   o.bounds_delay = true;
   o.heartbeat = std::chrono::seconds(10);
   rig_node a(w.loop, w.net, o);
   raw_peer other(a.port());
-  hello h = greeting_of(2, 1, 1);
-  h.features = feature_pieces;
-  other.say_hello(h);
+  other.say_hello(greeting_of(2, 1, 1));
   REQUIRE(other.hear_hello().has_value());
   REQUIRE(a.seen.saw("up n2"));
   const std::size_t large = std::size_t{300} * 1024;

@@ -33,7 +33,6 @@ control_plane::control_plane(group& first, raft_ordering& its_raft, group_set& g
     , requests_(context_, admin_, relay_, gathering_, first.the_keyspace())
     , router_(first.keyspaces(), groups)
     , memory_({context_.options.self.id, context_.machine.queues().memory(), context_.outside.transport, cluster_})
-    , format_(context_)
     , probe_(first) {
   report_joining();
 }
@@ -64,7 +63,6 @@ void control_plane::maintain() {
   const bool has_backlog = context_.outside.wal.stats().backlog >= std::chrono::seconds(client::serious_backlog_s);
   if (has_backlog && !context_.admitted.is_closed()) log_.time_write(); // an idle log would not notice its recovery
   memory_.maintain(context_.loop.now(), cluster_.tracker().in_force());
-  format_.maintain(cluster_.tracker().newest(), group_count());
   placement_.maintain();
 }
 

@@ -3,7 +3,6 @@
 #include "daemon/node/control/currency_probe.hpp"
 #include "daemon/node/control/group_router.hpp"
 #include "daemon/node/control/leaders/leader_placement.hpp"
-#include "daemon/node/control/members/format_agreement.hpp"
 #include "daemon/node/control/members/member_admin.hpp"
 #include "daemon/node/control/members/member_memory.hpp"
 #include "daemon/node/control/members/member_requests.hpp"
@@ -67,7 +66,6 @@ class control_plane final : public raft_supervisor {
   member_requests requests_;
   group_router router_;
   member_memory memory_;
-  format_agreement format_;
   currency_probe probe_;
   coro::time_point current_at_; ///< the last time at which the probe saw no lag
   log_index posted_members_;

@@ -33,7 +33,6 @@ group_options share_of(group_options o, group_id id, std::size_t groups) {
   o.raft.joined_at = {};
   o.raft.joined_term = {};
   o.introduced = {};
-  o.checks_features = false; // the first group has raised its level already
   return o;
 }
 

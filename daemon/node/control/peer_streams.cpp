@@ -112,10 +112,6 @@ void peer_streams::refuse(node_id id, const std::string& reason) {
   outside_.network_loop.post([this, id, reason] { transport_.disconnect(id, reason); });
 }
 
-void peer_streams::require(const wire::required_features& r) {
-  outside_.network_loop.post([this, r] { transport_.require(r); });
-}
-
 std::vector<wire::member> peer_streams::reachable() const {
   const std::lock_guard lock(members_mutex_);
   return reachable_;
@@ -125,7 +121,7 @@ void peer_streams::on_peer_up(node_id id, const wire::peer_info& info) {
   peer_event e = event_of(id, peer_event::kind::up);
   e.incarnation = info.incarnation;
   e.boot = info.boot;
-  e.features = info.features;
+  e.version = info.version;
   e.members_index = info.members_index;
   e.name = info.name;
   e.client_address = info.client_address;

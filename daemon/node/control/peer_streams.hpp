@@ -32,7 +32,6 @@ class peer_streams final : public peer_registry, private wire::peer_handler {
   void admit(const membership& on_record, const std::vector<wire::member>& to_reach) override;
   void admit(log_index serial, const std::vector<wire::member>& to_reach) override;
   void refuse(node_id id, const std::string& reason) override;
-  void require(const wire::required_features& r) override;
   [[nodiscard]] std::vector<wire::member> reachable() const override;
 
  private:

@@ -18,7 +18,7 @@ peer_event without_messages(const peer_event& e) {
   copy.what = e.what;
   copy.incarnation = e.incarnation;
   copy.boot = e.boot;
-  copy.features = e.features;
+  copy.version = e.version;
   copy.members_index = e.members_index;
   copy.name = e.name;
   copy.client_address = e.client_address;

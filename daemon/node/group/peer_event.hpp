@@ -18,7 +18,7 @@ struct peer_event {
   kind what = kind::messages;
   quorumd::incarnation incarnation;                  ///< `up`
   boot_id boot;                                      ///< `up`
-  std::uint64_t features = 0;                        ///< `up`: those that both have
+  std::uint16_t version = 0;                         ///< `up`: wire::peer_info::version
   log_index members_index;                           ///< `up`, `removed`: the last change that the member knows
   std::string name;                                  ///< `up`
   std::string client_address;                        ///< `up`

@@ -53,14 +53,11 @@ std::optional<coro::time_point> cluster_clock::waits_until() const {
   return now_ < began_ + clock_answer_timeout ? began_ + clock_answer_timeout : began_ + spacing_;
 }
 
-std::uint64_t cluster_clock::begin_round(const hotstuff::committee& members, std::span<const node_id> asked,
-                                         std::span<const node_id> older) {
+std::uint64_t cluster_clock::begin_round(const hotstuff::committee& members, std::span<const node_id> asked) {
   began_ = now_;
   began_ms_ = calendar_ms_;
   spacing_ = std::clamp<coro::duration>(spacing_ * 3 / 2, clock_answer_timeout, clock_round_spacing);
   members_ = members;
-  older_weight_ = 0;
-  for (const hotstuff::seat& s : members.seats) older_weight_ += std::ranges::count(older, s.id) != 0 ? s.weight : 0;
   answers_ = {{self_, offset()}};
   for (const node_id id : asked) answers_.try_emplace(id);
   settle();
@@ -76,11 +73,8 @@ void cluster_clock::answered(node_id from, std::uint64_t round, std::uint64_t ca
   settle();
 }
 
-/// Earlier versions cannot break a tie. So a member that is contradicted waits some rounds for further members.
 bool cluster_clock::has_heard_enough() const {
-  const std::uint64_t heard = weight_where([](const offset&) { return true; });
-  const bool can_wait = heard != weight_where(agrees_with_own) && spacing_ < 2 * clock_answer_timeout;
-  return members_.is_quorum(can_wait ? heard : heard + older_weight_) &&
+  return members_.is_quorum(weight_where([](const offset&) { return true; })) &&
          (now_ >= began_ + clock_answer_timeout ||
           std::ranges::all_of(answers_, [](const auto& a) { return a.second.has_value(); }));
 }

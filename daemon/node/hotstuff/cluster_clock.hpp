@@ -22,10 +22,8 @@ class cluster_clock {
   /// Takes a reading of the machine's two clocks. The other functions refer to the last one.
   void read(coro::time_point now, std::uint64_t calendar_ms);
   [[nodiscard]] bool wants_round() const;
-  /// The caller asks these members for their calendars. `older` are connected, but their version cannot answer.
-  /// Returns the number that the answers must have.
-  [[nodiscard]] std::uint64_t begin_round(const hotstuff::committee& members, std::span<const node_id> asked,
-                                          std::span<const node_id> older);
+  /// The caller asks these members for their calendars. Returns the number that the answers must have.
+  [[nodiscard]] std::uint64_t begin_round(const hotstuff::committee& members, std::span<const node_id> asked);
   void answered(node_id from, std::uint64_t round, std::uint64_t calendar_ms);
 
   /// Batches wait until a quorum has answered. Returns when to read the clocks again, if they wait.
@@ -58,7 +56,6 @@ class cluster_clock {
   coro::time_point began_;
   std::int64_t began_ms_ = 0; ///< by the calendar
   hotstuff::committee members_;
-  std::uint64_t older_weight_ = 0;
   std::map<node_id, std::optional<offset>> answers_; ///< with this member's own; empty: the round is over
 };
 

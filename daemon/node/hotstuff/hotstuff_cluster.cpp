@@ -56,36 +56,12 @@ bool has_failing_disk(const client::status_row& row) {
                              [](const health::condition& c) { return is(c, health::code::disk_failing); });
 }
 
-/// For a level above the first.
-std::uint64_t feature_of(std::uint16_t level) {
-  static_assert(ledger::newest_level == 10, "each level needs a feature");
-  return level >= ledger::pledge_level ? wire::feature_charter_level_10 : wire::feature_charter_level_9;
-}
-
 void add_next_weights(client::hotstuff_report& r, const ledger::book& book) {
   for (const hotstuff::seat& next : book.next_seats()) {
     r.next_total += next.weight;
     const auto s = std::ranges::find(r.seats, next.id, &client::seat_row::id);
     if (s != r.seats.end()) s->next_weight = next.weight;
   }
-}
-
-/// A member stops when a quorum approves a level that its version lacks.
-std::string objection_to_level(const ledger::charter& now, const ledger::charter& next, node_id self,
-                               const peer_lanes& lanes, std::uint64_t calendar_ms) {
-  if (next.level <= now.level) return {};
-  const std::string level = "level " + std::to_string(next.level);
-  const auto knows = [&](node_id id) { return id == self || lanes.knows(id, feature_of(next.level)); };
-  std::vector<std::string> older;
-  for (const ledger::charter_member& m : next.members)
-    if (lanes.is_connected(m.id()) && !knows(m.id())) older.push_back(m.name);
-  if (!older.empty())
-    return "these members run a version without " + level + ", and would stop: " + joined(older) +
-           ". Upgrade them first, or leave them out of the charter";
-  const hotstuff::committee deciding{.epoch = {}, .seats = now.seats_in(now.slot_at(calendar_ms))};
-  hotstuff::seat_set able;
-  for (std::size_t at = 0; at < deciding.seats.size(); ++at) able[at] = knows(deciding.seats[at].id);
-  return deciding.is_quorum(able) ? "" : "this member reaches no quorum of members whose version has " + level;
 }
 
 } // namespace
@@ -148,10 +124,6 @@ void hotstuff_cluster::follow_charter() {
   }
   roster_ = roster_of(members_of(c));
   admit(std::vector(admitted_));
-  // An earlier version would take this level's messages for malformed, and blame every correct member.
-  if (c.level >= ledger::quota_level)
-    streams_.require({feature_of(c.level), "the charter has level " + std::to_string(c.level),
-                      c.level >= ledger::pledge_level ? "0.8.0" : "0.7.0"});
   const bool is_removed = !is_named_in(c) && !is_named_in(driver_.trusted());
   const std::string how = "charter " + std::to_string(c.serial) +
                           " has removed this member. It serves no clients. Stop it once the others are in that charter";
@@ -427,9 +399,7 @@ std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> e
   const auto is_proven = [this](const ledger::charter_member& m) {
     return m.id() == identity_.id || lanes_.is_connected(m.id());
   };
-  const std::string why =
-      ledger::objection_to_successor(now, *next, driver_.book().chain(), turn_.loop.calendar_ms(), is_proven);
-  return why.empty() ? objection_to_level(now, *next, identity_.id, lanes_, turn_.loop.calendar_ms()) : why;
+  return ledger::objection_to_successor(now, *next, driver_.book().chain(), turn_.loop.calendar_ms(), is_proven);
 }
 
 void hotstuff_cluster::ask_charter(const client::charter_request& r, const credentials_ref& by,

@@ -153,11 +153,8 @@ void hotstuff_ordering::wal_failed(const storage::error& e) {
 void hotstuff_ordering::read_clock() {
   clock_.read(turn_.loop.now(), turn_.loop.calendar_ms());
   if (!clock_.wants_round()) return;
-  std::vector<node_id> asked;
-  std::vector<node_id> older;
-  for (const node_id id : lanes_.connected())
-    (lanes_.knows(id, wire::feature_charter_level_9) ? asked : older).push_back(id);
-  const std::uint64_t round = clock_.begin_round(driver_.core()->members(), asked, older);
+  const std::vector<node_id> asked = lanes_.connected();
+  const std::uint64_t round = clock_.begin_round(driver_.core()->members(), asked);
   lanes_.send(asked, encode_side(clock_message{.round = round}), wire::traffic::control);
 }
 

@@ -48,7 +48,6 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   bool propose_for(kv::keyspace_id, std::span<const kv::command>) override { return false; }
   void submit(write_request r) override { writes_.add(std::move(r)); }
   void confirm_reads(std::uint64_t number) override;
-  std::string raise_level(std::uint16_t) override { return "only a charter raises the level"; }
   void save_commit() override { log_.flush(); }
   void applied() override {}
   [[nodiscard]] bool has_leader() const override { return turn_.leader.known(); }

@@ -23,7 +23,6 @@ void peer_lanes::lane::reset(bool is_up) {
 
 void peer_lanes::take(peer_event& e) {
   lane& l = lanes_[e.from];
-  if (e.what == peer_event::kind::up) l.features = e.features;
   if (e.what == peer_event::kind::up || e.what == peer_event::kind::down) l.reset(e.what == peer_event::kind::up);
   if (e.what == peer_event::kind::messages && l.up && !e.messages.empty()) l.events.push_back(std::move(e));
 }
@@ -91,10 +90,6 @@ std::vector<node_id> peer_lanes::connected() const {
 bool peer_lanes::is_connected(node_id id) const {
   const auto found = lanes_.find(id);
   return found != lanes_.end() && found->second.up;
-}
-
-bool peer_lanes::knows(node_id id, std::uint64_t feature) const {
-  return is_connected(id) && (lanes_.at(id).features & feature) != 0;
 }
 
 std::uint64_t peer_lanes::refused(node_id id) const {

@@ -44,14 +44,11 @@ class peer_lanes {
 
   [[nodiscard]] std::vector<node_id> connected() const;
   [[nodiscard]] bool is_connected(node_id id) const;
-  /// Whether the member is connected, and has the feature (wire/handshake.hpp).
-  [[nodiscard]] bool knows(node_id id, std::uint64_t feature) const;
   [[nodiscard]] std::uint64_t refused(node_id id) const;
 
  private:
   struct lane {
     bool up = false;
-    std::uint64_t features = 0;
     std::uint64_t refused = 0;
     std::deque<peer_event> events;
     std::size_t next = 0; ///< in the first of them

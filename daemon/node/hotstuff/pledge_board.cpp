@@ -55,9 +55,7 @@ void pledge_board::pledge() {
                    {self_, clock_.now_ms(), static_cast<std::uint16_t>(reached.to_ulong())}};
   m.given.value = keys_.sign(ledger::pledge_text(book.chain(), m.since, m.given));
   heard_[self_] = {m, turn_.loop.now()};
-  std::vector<node_id> to = lanes_.connected();
-  std::erase_if(to, [this](node_id id) { return !lanes_.knows(id, wire::feature_charter_level_10); });
-  lanes_.send(to, encode_side(m), wire::traffic::control);
+  lanes_.send(lanes_.connected(), encode_side(m), wire::traffic::control);
 }
 
 /// The sender may be a block ahead, so its pledge may be for a change that is not due here yet.

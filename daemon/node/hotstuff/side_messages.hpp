@@ -33,7 +33,7 @@ struct snapshot_piece {
   hotstuff::bytes bytes; ///< empty: the sender does not have it
 };
 
-/// For cluster_clock. Only for members with feature_charter_level_9.
+/// For cluster_clock.
 struct clock_message {
   bool is_answer = false;
   std::uint64_t round = 0;
@@ -46,7 +46,7 @@ struct receipt_share {
   receipt::share given;
 };
 
-/// The sender's ledger::pledge. Only for members with feature_charter_level_10.
+/// The sender's ledger::pledge.
 struct pledge_message {
   hotstuff::block_height since;
   ledger::pledge given; ///< its member is not sent

@@ -1,6 +1,6 @@
 # The ordering that uses a Raft core.
 quorumd_library(node_raft
-  SOURCES consistency.cpp log_driver.cpp members/feature_levels.cpp members/incarnation_recorder.cpp
+  SOURCES consistency.cpp log_driver.cpp members/incarnation_recorder.cpp
           members/lagging_members.cpp members/member_tracker.cpp peer_dispatcher.cpp raft_cluster.cpp raft_ordering.cpp
           snapshots/installed_followers.cpp snapshots/keyspace_eraser.cpp snapshots/snapshot_delegation.cpp
           snapshots/snapshot_installer.cpp snapshots/snapshot_sender.cpp snapshots/snapshot_service.cpp

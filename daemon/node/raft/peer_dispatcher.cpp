@@ -40,7 +40,7 @@ void peer_dispatcher::begin_stream(peer_event& e, peer_state& p) {
   p = {.up = true,
        .refused = false,
        .incarnation = e.incarnation,
-       .features = e.features,
+       .version = e.version,
        .members_index = e.members_index,
        .name = std::move(e.name),
        .client_address = std::move(e.client_address),

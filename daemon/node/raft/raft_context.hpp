@@ -77,8 +77,7 @@ struct raft_ordering_options : write_limits {
   std::shared_ptr<route_table> routes;
   roster introduced; ///< the members as the leader named them when this node joined; index 0: it did not join
   consistency_options consistency;
-  bool checks_features = true; ///< false: every member of this group is known to support all feature levels
-  std::string corrupt;         ///< why this node's state was corrupt when it last ran; empty if it was not
+  std::string corrupt; ///< why this node's state was corrupt when it last ran; empty if it was not
 };
 
 struct raft_resources : replica_resources {

@@ -26,9 +26,8 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_resources s, c
     , context_{turn, options_, outside_, machine, state_, core_, soft_, peers_, *this, health_}
     , timing_(context_)
     , cluster_(context_, timing_, snapshots_, recovered.configurations)
-    , levels_(context_, cluster_.tracker())
     , stamps_(context_, cluster_)
-    , writes_(context_, levels_, stamps_)
+    , writes_(context_, stamps_)
     , snapshots_(context_, cluster_.witnesses())
     , log_(context_, cluster_.witnesses(), snapshots_.taker().pace())
     , dispatcher_(context_, timing_, writes_, cluster_, snapshots_)
@@ -86,13 +85,9 @@ void raft_ordering::maintain() {
 
 bool raft_ordering::propose_for(kv::keyspace_id id, std::span<const kv::command> commands) {
   std::vector<proposal> batch;
-  // Clients may propose some of these commands too. The caller says that this one is a member's, which needs no user.
-  const bool has_callers = id || state_.store().level() >= kv::auth_level;
-  // An entry that is not applied yet may raise the level. The store could then refuse a command without a caller.
-  if (!has_callers && !levels_.is_settled() && !std::ranges::all_of(commands, kv::is_members_own)) return false;
   for (const kv::command& c : commands) {
-    const bool says_so = has_callers && !kv::is_members_own(c);
-    batch.push_back(kv::encode_command(arena_, c, {}, says_so ? kv::the_member_itself : kv::caller()));
+    // Clients may propose some of these commands too. The caller says that this one is a member's, which needs no user.
+    batch.push_back(kv::encode_command(arena_, c, {}, kv::is_members_own(c) ? kv::caller() : kv::the_member_itself));
     if (id) batch.back() = kv::for_keyspace(arena_, std::as_const(batch.back()).payload(), id);
   }
   return stamps_.propose(batch).has_value();
@@ -160,7 +155,6 @@ void raft_ordering::follow(const raft::soft_state& s) {
     writes_.stop_leading(context_.clock.tick() * timing_.patience_ticks());
     context_.machine.stopped_leading();
   }
-  if (before.role != raft::role::leader && s.role == raft::role::leader) levels_.began_to_lead(context_.clock.ticks());
   if (s.role == raft::role::candidate) cluster_.learn_time();
   if (s.leader)
     context_.leader.found();

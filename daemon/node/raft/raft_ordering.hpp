@@ -2,7 +2,6 @@
 
 #include "daemon/node/group/ordering.hpp"
 #include "daemon/node/raft/log_driver.hpp"
-#include "daemon/node/raft/members/feature_levels.hpp"
 #include "daemon/node/raft/members/hand_over.hpp"
 #include "daemon/node/raft/peer_dispatcher.hpp"
 #include "daemon/node/raft/raft_cluster.hpp"
@@ -66,12 +65,13 @@ class raft_ordering final : public ordering, private storage::completion {
   bool propose_for(kv::keyspace_id id, std::span<const kv::command> commands) override;
   void submit(write_request r) override { writes_.add(std::move(r)); }
   void confirm_reads(std::uint64_t number) override;
-  std::string raise_level(std::uint16_t level) override { return levels_.raise(level, context_.clock.ticks()); }
   void save_commit() override { log_.save_commit(); }
   void applied() override;
   [[nodiscard]] bool has_leader() const override { return bool(soft_.leader); }
   [[nodiscard]] term serving_term() const override { return soft_.serving ? soft_.term : term(); }
-  [[nodiscard]] bool leads_and_is_current() const override { return context_.leads() && levels_.is_known(); }
+  [[nodiscard]] bool leads_and_is_current() const override {
+    return context_.leads() && core_.term_at(state_.applied()) == soft_.term;
+  }
 
   // storage::completion
   void wal_persisted(group_id, raft::write_number up_to) override;
@@ -102,7 +102,6 @@ class raft_ordering final : public ordering, private storage::completion {
 
   timing_service timing_;
   raft_cluster cluster_;
-  feature_levels levels_;
   time_stamps stamps_;
   write_path writes_;
   snapshot_service snapshots_;

@@ -73,8 +73,6 @@ void apply_queues::count_memory() {
   const std::uint64_t plain = stored_bytes();
   const std::uint64_t plain_history = root.store().history_bytes() + history_bytes_;
   if (plain != counted_.plain_bytes) memory_->plain_resized(counted_.plain_bytes, plain);
-  if (plain_history != counted_.plain_history_bytes)
-    memory_->plain_history_resized(counted_.plain_history_bytes, plain_history);
   const kv::packing_savings saved = savings();
   const std::uint64_t all = kv::less_saved(plain, saved.all_bytes());
   const std::uint64_t history =
@@ -84,7 +82,6 @@ void apply_queues::count_memory() {
   const usage now{.live_bytes = all - history + besides,
                   .history_bytes = history,
                   .plain_bytes = plain,
-                  .plain_history_bytes = plain_history,
                   .stores = 1 + others_.size()};
   const usage before = std::exchange(counted_, now);
   if (now.live_bytes != before.live_bytes) memory_->resized(before.live_bytes, now.live_bytes);
@@ -101,7 +98,6 @@ const applier* apply_queues::find(kv::keyspace_id id) const {
 applier::state apply_queues::replace(applier::state s) {
   if (s.store->is_outline() != root_.state->is_loading()) memory_->count_loading(s.store->is_outline());
   reached_ = s.store->applied();
-  if (s.is_packed) memory_->set_packed(true); // its store may fit only so
   marks_.clear();
   timelines_ = {{reached_, s.store->timelines().newest()}};
   for (auto& [id, q] : others_) q.timeline.reset();

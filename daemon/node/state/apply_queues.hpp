@@ -47,9 +47,7 @@ class apply_queues {
       , sinks_(sinks)
       , memory_(std::move(memory))
       , reached_(root.applied())
-      , timelines_{{reached_, root.store().timelines().newest()}} {
-    if (root.began_packed()) memory_->set_packed(true);
-  }
+      , timelines_{{reached_, root.store().timelines().newest()}} {}
 
   // --- for the owner ---
   void set_owner(owner& o) { owner_ = &o; }
@@ -129,7 +127,6 @@ class apply_queues {
     std::uint64_t live_bytes = 0;
     std::uint64_t history_bytes = 0;
     std::uint64_t plain_bytes = 0;
-    std::uint64_t plain_history_bytes = 0;
     std::uint64_t stores = 0;
   };
   struct open_mark {

@@ -22,16 +22,6 @@ void memory_budget::set_short_peer(const std::string& member, coro::time_point n
   has_exhausted_peer_ = !member.empty() && now >= peer_exhausted_at_;
 }
 
-void memory_budget::set_plain_for(const std::string& member) {
-  const std::lock_guard lock(mutex_);
-  plain_for_ = member;
-}
-
-/// A keyspace keeps only as much history as is still free.
-bool memory_budget::fits_plain() const {
-  return capacity_beyond(plain_ + plain_history_) != 0 && plain_ <= volume_capacity_;
-}
-
 kv::packing_savings memory_budget::counted(const kv::packing_savings& s) const {
   if (is_packed_) return s;
   return {.live_bytes = std::min<std::int64_t>(s.live_bytes + std::max<std::int64_t>(s.history_bytes, 0), 0),
@@ -125,10 +115,7 @@ std::string memory_budget::objection() const {
          smallest_member_ + " can hold within its memory limit of " + std::to_string(limit >> 20) +
          " MiB; delete keys, or raise that limit. Users, roles and keyspaces count too. Under HotStuff, deleted keys "
          "stay up to the charter's "
-         "history_bytes_max" +
-         (plain_for_.empty() ? ""
-                             : ". Similar values count at their full size, because " + plain_for_ +
-                                   " needs plain snapshots, or has not been reached");
+         "history_bytes_max";
 }
 
 } // namespace quorumd::node

@@ -18,28 +18,19 @@ namespace quorumd::node {
 /// node, from any thread. Stores also get no more than the heaps of the voters have room for.
 class memory_budget {
  public:
-  explicit memory_budget(std::string own_name = {}, heap_gauge* heap = nullptr)
+  /// `is_packed`: the member writes packed snapshots (storage::snapshot_info), as under Raft. Only those bring a store
+  /// back in the memory that it had, so the savings of packing count only then.
+  explicit memory_budget(std::string own_name = {}, heap_gauge* heap = nullptr, bool is_packed = false)
       : own_name_(std::move(own_name))
-      , heap_(heap) {}
+      , heap_(heap)
+      , is_packed_(is_packed) {}
 
   [[nodiscard]] heap_pressure& heap() { return heap_; }
   [[nodiscard]] const heap_pressure& heap() const { return heap_; }
-  /// Whether this member writes packed snapshots (storage::snapshot_info); see format_agreement. Only those bring a
-  /// store back in the memory that it had, and a member that cannot read them holds every value whole. So the savings
-  /// of packing count only then.
-  [[nodiscard]] bool is_packed() const { return is_packed_; }
-  void set_packed(bool is) { is_packed_ = is; }
   /// The part of a store's savings that this budget counts.
   [[nodiscard]] kv::packing_savings counted(const kv::packing_savings& s) const;
   /// So much of the store's history, as its quota counts, takes that much of this budget.
   [[nodiscard]] std::uint64_t plain_history_bytes(const kv::store& s, std::uint64_t bytes) const;
-  /// Whether all keys and all history could stay if values counted at their full size, and the volume holds two such
-  /// snapshots.
-  [[nodiscard]] bool fits_plain() const;
-  /// The memory for all stores; UINT64_MAX without a limit.
-  [[nodiscard]] std::uint64_t capacity_bytes() const { return capacity_beyond(0); }
-  /// Names the member that needs plain snapshots or may need them, for objection(); empty: none does.
-  void set_plain_for(const std::string& member);
   /// Measures the heap, beside the capacity that the stores may still take. Call it in each turn of a group.
   void measure(coro::time_point now) {
     heap_.expect_growth(free_bytes());
@@ -62,11 +53,8 @@ class memory_budget {
   void resized(std::uint64_t from_bytes, std::uint64_t to_bytes) { live_ += to_bytes - from_bytes; }
   /// Likewise for that history.
   void history_resized(std::uint64_t from_bytes, std::uint64_t to_bytes) { history_ += to_bytes - from_bytes; }
-  /// Likewise for both together, and for the history, at their full size.
+  /// Likewise for both together, at their full size.
   void plain_resized(std::uint64_t from_bytes, std::uint64_t to_bytes) { plain_ += to_bytes - from_bytes; }
-  void plain_history_resized(std::uint64_t from_bytes, std::uint64_t to_bytes) {
-    plain_history_ += to_bytes - from_bytes;
-  }
   /// Likewise for the number of its stores.
   void recounted(std::uint64_t from, std::uint64_t to) { stores_ += to - from; }
   [[nodiscard]] std::uint64_t stored_bytes() const { return live_ + history_; }
@@ -115,13 +103,12 @@ class memory_budget {
 
   const std::string own_name_;
   heap_pressure heap_;
-  std::atomic<bool> is_packed_ = false;
+  const bool is_packed_;
   std::atomic<std::uint64_t> least_limit_ = 0;
   std::atomic<std::uint64_t> volume_capacity_ = UINT64_MAX;
   std::atomic<std::uint64_t> live_ = 0;
   std::atomic<std::uint64_t> history_ = 0;
   std::atomic<std::uint64_t> plain_ = 0;
-  std::atomic<std::uint64_t> plain_history_ = 0;
   std::atomic<std::uint64_t> stores_ = 0;
   std::atomic<std::uint64_t> shrunk_ = 0;
   std::atomic<bool> has_short_peer_ = false;
@@ -131,7 +118,6 @@ class memory_budget {
   kv::spared_meter spared_ = 0;
   mutable std::mutex mutex_;
   std::string smallest_member_;        ///< under the mutex
-  std::string plain_for_;              ///< likewise
   std::string short_peer_;             ///< likewise
   coro::time_point peer_exhausted_at_; ///< likewise
 };

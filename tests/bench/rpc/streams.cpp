@@ -9,7 +9,6 @@ namespace {
 
 wire::peer_info current_peer() {
   wire::peer_info info;
-  info.features = wire::feature_pieces;
   return info;
 }
 

@@ -31,8 +31,7 @@ std::string records(std::size_t bytes) {
   return text;
 }
 
-/// The other side of a transfer, with a given set of features. It is another member, or one that the node does not know
-/// yet.
+/// The other side of a transfer. It is another member, or one that the node does not know yet.
 class other_end final : private wire::peer_handler, private wire::peer_observer {
  public:
   other_end(std::uint16_t n1, wire::local_identity self)
@@ -139,11 +138,10 @@ class other_end final : private wire::peer_handler, private wire::peer_observer 
   wire::transport transport_;
 };
 
-/// Lets a member with these features fetch a snapshot from a cluster of one.
-other_end::taken fetch_from(node_rig& rig, std::uint64_t features) {
+/// Lets a member fetch a snapshot from a cluster of one.
+other_end::taken fetch_from(node_rig& rig) {
   wire::local_identity self = node_rig::identity(2, 2);
   self.members_index = log_index(1'000'000);
-  self.features = features;
   other_end n2(rig.peer_port(), self);
   CHECK(comes_true([&] {
     // Asks again until there is a snapshot. A request after the last chunk would start another transfer.
@@ -225,24 +223,18 @@ struct sent_file {
 
 } // namespace
 
-// A member without the feature for compressed chunks gets uncompressed ones.
-TEST_CASE("a snapshot is compressed, except for members of older versions") {
+// Its blocks are compressed already.
+TEST_CASE("a snapshot is packed, and is sent as it is") {
   node_rig rig(with(1));
   for (int i = 0; i < 10; ++i)
     REQUIRE(served(rig.call(kv::command(kv::put{.key = "key" + std::to_string(i), .value = records(50'000)}))));
-  const auto older = fetch_from(rig, wire::feature_member_changes | wire::feature_sessions);
-  CHECK(older.chunks > 4);
-  CHECK(older.packed == 0);
-  CHECK(older.wire_bytes == older.file.size());
-  CHECK(is_whole(older));
-  CHECK(comes_true([&] { return reading(rig, "snapshot.sent_wire_bytes") == older.file.size(); }));
-
-  const auto newer = fetch_from(rig, wire::feature_packed_chunks);
-  CHECK(newer.packed == newer.chunks);
-  CHECK(newer.wire_bytes < newer.file.size() / 3);
-  CHECK(is_whole(newer));
-  CHECK(comes_true([&] { return reading(rig, "snapshot.sent_bytes") == older.file.size() + newer.file.size(); }));
-  CHECK(reading(rig, "snapshot.sent_wire_bytes") == older.wire_bytes + newer.wire_bytes);
+  const auto taken = fetch_from(rig);
+  CHECK(taken.file.size() < 10 * 50'000 / 2);
+  CHECK(taken.packed == 0);
+  CHECK(taken.wire_bytes == taken.file.size());
+  CHECK(is_whole(taken));
+  CHECK(comes_true([&] { return reading(rig, "snapshot.sent_bytes") == taken.file.size(); }));
+  CHECK(reading(rig, "snapshot.sent_wire_bytes") == taken.wire_bytes);
 }
 
 // A chunk that cannot be decompressed ends the transfer. Both sides learn the reason and the sender. The next transfer
@@ -254,9 +246,7 @@ TEST_CASE("a damaged compressed chunk is refused, and the log names its sender")
   three.only_follows = true;
   three.observer = &log;
   node_rig rig(three);
-  wire::local_identity self = node_rig::identity(2, 3);
-  self.features = wire::feature_packed_chunks;
-  other_end n2(rig.peer_port(), self);
+  other_end n2(rig.peer_port(), node_rig::identity(2, 3));
   node::membership members; // the node answers reads only from a state that records its data directory
   REQUIRE(members.record(node::membership::encode(node_id(1), rig.the_node().self().incarnation)));
   sent_file file(log_index(1), members);
@@ -307,49 +297,43 @@ TEST_CASE("chunks of an earlier leader take no room from the next one's snapshot
   CHECK(comes_true([&] { return n2.heard_of(2); }));
 }
 
-// The node has blocks of an earlier snapshot. It names them to the sender of the next one, if that can leave them out.
-TEST_CASE("known blocks are named only to members that can leave them out, and a missing block ends the transfer") {
-  for (const std::uint64_t features : {wire::feature_packed_chunks, wire::feature_known_blocks}) {
-    CAPTURE(features);
-    failures log;
-    node_rig::options three = with(1);
-    three.members = 3;
-    three.only_follows = true;
-    three.observer = &log;
-    node_rig rig(three);
-    wire::local_identity self = node_rig::identity(2, 3);
-    self.features = features;
-    other_end n2(rig.peer_port(), self);
-    sent_file first;
-    sent_file second(log_index(2));
-    REQUIRE(comes_true([&] {
-      n2.send(first.chunk(1, 0));
-      std::this_thread::sleep_for(5ms); // the stream may not exist yet
-      return n2.heard_of(1);
-    }));
-    CHECK(n2.named_for(1).empty());
-    n2.send(second.chunk(2, 0));
-    REQUIRE(comes_true([&] { return n2.heard_of(2); }));
-    const bool knows = features == wire::feature_known_blocks;
-    CHECK(comes_true([&] { return n2.named_for(2).empty() != knows; })); // the credit may arrive first
+// The node has blocks of an earlier snapshot. It names them to the sender of the next one.
+TEST_CASE("known blocks are named to the sender, and a missing block ends the transfer") {
+  failures log;
+  node_rig::options three = with(1);
+  three.members = 3;
+  three.only_follows = true;
+  three.observer = &log;
+  node_rig rig(three);
+  other_end n2(rig.peer_port(), node_rig::identity(2, 3));
+  sent_file first;
+  sent_file second(log_index(2));
+  REQUIRE(comes_true([&] {
+    n2.send(first.chunk(1, 0));
+    std::this_thread::sleep_for(5ms); // the stream may not exist yet
+    return n2.heard_of(1);
+  }));
+  CHECK(n2.named_for(1).empty());
+  n2.send(second.chunk(2, 0));
+  REQUIRE(comes_true([&] { return n2.heard_of(2); }));
+  CHECK(comes_true([&] { return !n2.named_for(2).empty(); })); // the credit may arrive first
 
-    wire::snapshot_chunk foreign = second.chunk(2, 65536);
-    const std::vector<std::byte> head(8, std::byte{1});
-    foreign.bytes = {};
-    foreign.bytes.bytes = head;
-    foreign.packed_of = 0;
-    foreign.known_bytes = 65536;
-    n2.send(foreign);
-    REQUIRE(comes_true([&] { return n2.end_of(2).has_value(); }));
-    CHECK(n2.end_of(2)->status == wire::snapshot_status::refused);
-    CHECK(log.seen("receiving from n2: corrupt"));
-    CHECK(n2.named_for(2).empty() != knows); // no late message changed that
+  wire::snapshot_chunk foreign = second.chunk(2, 65536);
+  const std::vector<std::byte> head(8, std::byte{1});
+  foreign.bytes = {};
+  foreign.bytes.bytes = head;
+  foreign.packed_of = 0;
+  foreign.known_bytes = 65536;
+  n2.send(foreign);
+  REQUIRE(comes_true([&] { return n2.end_of(2).has_value(); }));
+  CHECK(n2.end_of(2)->status == wire::snapshot_status::refused);
+  CHECK(log.seen("receiving from n2: corrupt"));
+  CHECK(n2.named_for(2).empty() != knows); // no late message changed that
 
-    // Now the node trusts no block, and the whole snapshot is sent.
-    sent_file third(log_index(3));
-    for (std::size_t offset = 0; offset < third.bytes.size(); offset += 65536) n2.send(third.chunk(3, offset));
-    REQUIRE(comes_true([&] { return n2.end_of(3).has_value(); }));
-    CHECK(n2.end_of(3)->status == wire::snapshot_status::done);
-    CHECK(n2.named_for(3).empty());
-  }
+  // Now the node trusts no block, and the whole snapshot is sent.
+  sent_file third(log_index(3));
+  for (std::size_t offset = 0; offset < third.bytes.size(); offset += 65536) n2.send(third.chunk(3, offset));
+  REQUIRE(comes_true([&] { return n2.end_of(3).has_value(); }));
+  CHECK(n2.end_of(3)->status == wire::snapshot_status::done);
+  CHECK(n2.named_for(3).empty());
 }

@@ -17,7 +17,7 @@ quorumd_test(node
           raft/consistency_test.cpp common/requests/keyspace_queue_test.cpp keyspace/keyspace_set_test.cpp keyspace/tenants/tenant_allowance_test.cpp
           raft/timing/lateness_history_test.cpp raft/timing/patience_controller_test.cpp raft/timing/timing_estimator_test.cpp
           raft/timing/timing_service_test.cpp control/members/member_traits_test.cpp
-          raft/members/apply_lag_test.cpp raft/members/feature_levels_test.cpp keyspace/upkeep/upkeep_test.cpp
+          raft/members/apply_lag_test.cpp keyspace/upkeep/upkeep_test.cpp
           group/batch_merger_test.cpp raft/writes/forwarder_test.cpp
           common/requests/reply_estimate_test.cpp raft/writes/write_path_test.cpp raft/writes/forward_replies_test.cpp
           control/members/member_memory_test.cpp control/members/membership_guard_test.cpp

@@ -25,8 +25,8 @@ struct members_world : raft_world {
     return r;
   }
   /// The member connects.
-  void meet(node_id id, std::uint64_t features, incarnation data = incarnation(22)) {
-    peers[id] = {.up = true, .incarnation = data, .features = features, .name = "n" + std::to_string(id.value())};
+  void meet(node_id id, incarnation data = incarnation(22)) {
+    peers[id] = {.up = true, .incarnation = data, .name = "n" + std::to_string(id.value())};
   }
 
   incarnation_recorder incarnations{context};

@@ -106,7 +106,6 @@ struct idle_log : group_log {
   bool propose_for(kv::keyspace_id, std::span<const kv::command>) override { return false; }
   void submit(write_request) override {}
   void confirm_reads(std::uint64_t) override {}
-  std::string raise_level(std::uint16_t) override { return "there is no leader"; }
   void save_commit() override {}
   void applied() override {}
   [[nodiscard]] bool has_leader() const override { return false; }
@@ -127,7 +126,6 @@ struct fake_registry final : peer_registry {
   void admit(const membership&, const std::vector<wire::member>&) override {}
   void admit(log_index, const std::vector<wire::member>&) override {}
   void refuse(node_id, const std::string& why) override { refused.push_back(why); }
-  void require(const wire::required_features&) override {}
   [[nodiscard]] std::vector<wire::member> reachable() const override { return {}; }
 };
 

@@ -119,9 +119,6 @@ std::string raft_checker::standing(node_id id) const {
 
 std::string raft_checker::why_not_settled() const {
   std::map<group_id, std::pair<log_index, term>> ends;
-  const auto reads_packed = [this](node_id id) {
-    return !cluster_.up(id) || (cluster_.the_node(id).self().features & wire::feature_packed_snapshots) != 0;
-  };
   for (const node_id id : members()) {
     if (!cluster_.up(id)) return name_of(id) + " is not up";
     const std::vector<replica> all = replicas_of(at(id).host.proc->the_node());
@@ -129,11 +126,6 @@ std::string raft_checker::why_not_settled() const {
     if (cluster_.the_node(id).log().lacks_entries()) return name_of(id) + " lacks the entries that it has lost";
     if (std::ranges::count(cluster_.with_data(), id) != 0 && !cluster_.the_node(id).the_keyspace().store().settings())
       return name_of(id) + " lacks the cluster's settings";
-    const bool is_packed = all.front().group.queues().memory().is_packed();
-    // A member that is listed but never comes leaves the format as it was.
-    if (is_packed != std::ranges::all_of(members(), reads_packed) &&
-        (is_packed ? all.front().group.queues().memory().fits_plain() : members().size() == roster().records.size()))
-      return name_of(id) + (is_packed ? " writes snapshots that a member cannot read" : " does not pack its snapshots");
     for (const replica& r : all) {
       const auto it = [&](const std::string& what) {
         return name_of(id) + what + " in group " + std::to_string(r.id.value());

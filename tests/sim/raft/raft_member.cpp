@@ -334,12 +334,6 @@ void raft_member::look_at_candidate() {
   if (!cluster_.is_quiet() || !host.runs() || !heard || heard != cluster_.leader() || heard == id) return;
   const raft::core& leader = cluster_.the_node(heard).the_raft().core();
   if (leader.soft().term != seen.soft.term || std::ranges::count(leader.members().voters, id) == 0) return;
-  // An earlier version takes only whole frames, so a heartbeat waits for the large answer to a forwarded write.
-  const auto windows = static_cast<std::int64_t>(plan_.load.keys * plan_.load.value_bytes_max /
-                                                 std::max<std::size_t>(plan_.transport.unsent_bytes_max, 1));
-  if (std::min(host.starts, cluster_.starts(heard)) <= plan_.earlier_starts &&
-      windows * plan_.network.delay_most > plan_.election_timeout())
-    return;
   host.blame("campaigns in the calm phase, although " + name_of(heard) + " leads and can be heard");
 }
 

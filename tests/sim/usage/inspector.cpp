@@ -205,9 +205,8 @@ coro::task<void> inspector::add_absent_member() {
     host_.complain("MemberAdd", "it answers " + add.ShortDebugString() + " with " + added.member().ShortDebugString());
   // The change needs several syncs in a row, and more if a group's leader moves meanwhile.
   const bool has_time = 10 * plan_.log_worker.most < plan_.port.session.timeout_default;
-  // Otherwise another change may be in flight, or a member may be too old.
-  if (!is_added && has_time && plan_.spares == 0 && plan_.earlier_starts == 0)
-    host_.complain("MemberAdd", first.error().text);
+  // Otherwise another change may be in flight.
+  if (!is_added && has_time && plan_.spares == 0) host_.complain("MemberAdd", first.error().text);
 
   pb::MemberRemoveRequest removal;
   removal.set_id(without_machine.value());

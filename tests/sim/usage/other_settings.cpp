@@ -56,7 +56,6 @@ void other_settings::configure(node::node_options& o) {
   g.snapshots.every_entries = p.between(g.snapshots.every_entries / 2, 4 * g.snapshots.every_entries);
   g.snapshots.trailing_entries = p.below(100);
   g.transfers.pack = p.coin();
-  if (p.fork(1).coin()) o.hidden_features |= wire::feature_packed_snapshots; // storage.snapshot_format
   g.groups = p.between(1, 4);
   // The stored settings stay in force.
   g.initial.keep_revisions = p.between(1, 100);

@@ -19,8 +19,6 @@ class peer_registry {
   virtual void admit(log_index serial, const std::vector<wire::member>& to_reach) = 0;
   /// Ends the member's stream.
   virtual void refuse(node_id id, const std::string& reason) = 0;
-  /// Refuses members whose version lacks the features.
-  virtual void require(const wire::required_features& r) = 0;
   [[nodiscard]] virtual std::vector<wire::member> reachable() const = 0;
 };
 

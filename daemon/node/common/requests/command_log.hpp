@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <span>
-#include <string>
 
 namespace quorumd::node {
 
@@ -39,8 +38,6 @@ class group_log : public command_log {
   [[nodiscard]] virtual bool propose_for(kv::keyspace_id id, std::span<const kv::command> commands) = 0;
   /// Asks which index has everything that was acknowledged until now. The answer names the number.
   virtual void confirm_reads(std::uint64_t number) = 0;
-  /// As leader: proposes a feature level. Why that is impossible; empty if it is under way, so ask again later.
-  [[nodiscard]] virtual std::string raise_level(std::uint16_t level) = 0;
   /// The keyspaces have applied further entries.
   virtual void applied() = 0;
 };

@@ -4,7 +4,6 @@
 #include "daemon/node/control/members/group_members.hpp"
 #include "daemon/node/control/members/member_refusals.hpp"
 #include "daemon/node/control/members/member_traits.hpp"
-#include "daemon/node/raft/members/feature_levels.hpp"
 #include "daemon/node/raft/members/hand_over.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 
@@ -223,38 +222,15 @@ std::string member_admin::unsafe(const roster& next, log_index logged) const {
   return lacks_majority(all);
 }
 
-/// Which member may not support changes of the members; empty: none.
-std::string member_admin::too_old(const client::member_change& c, const roster& next) const {
-  const auto is_replaced = [&](const std::string& name) {
-    return c.action == member_action::replace &&
-           std::any_of(c.members.begin(), c.members.end(), [&](const auto& m) { return m.name == name; });
-  };
-  for (const auto& [id, record] : next.records) {
-    const bool stays = raft::is_member(in_force_.members, id) && raft::is_member(next.members, id);
-    if (id == context_.self() || !stays || is_replaced(record.name)) continue;
-    const auto p = context_.peers.find(id);
-    const bool met = p != context_.peers.end() && p->second.incarnation; // since this node's start
-    if (met && (p->second.features & wire::feature_member_changes) == 0)
-      return record.name + " runs a version that knows no change of members: upgrade it first";
-    // After the first change, all members support them.
-    const bool is_common = (common_features(context_.state.store()) & wire::feature_member_changes) != 0;
-    if (!met && !is_common && !in_force_.index && !c.force)
-      return record.name + " was not met yet, and may run a version that knows no change of members: start it first, "
-                           "remove it, or use --force if it does not";
-  }
-  return {};
-}
-
 member_admin::plan member_admin::plan_of(const client::member_change& c) const {
   plan p{.refusal = {}, .error = request_errc::invalid, .next = in_force_};
   p.refusal = c.members.empty() ? "no member is named" : client::beyond_bounds(c);
   forget_former_change(p.next);
-  const known_versions versions{context_.self(), in_force_, context_.peers, common_features(context_.state.store())};
   for (const client::member_spec& m : c.members)
     if (p.refusal.empty()) {
       node_id id;
       p.refusal = plan_one(c, m, p.next, id);
-      if (p.refusal.empty()) p.refusal = set_traits(c.action, m, versions, p.next.records.at(id));
+      if (p.refusal.empty()) p.refusal = set_traits(c.action, m, p.next.records.at(id));
       if (p.refusal.empty() && !m.urls.empty()) p.next.records.at(id).urls = m.urls;
     }
   if (!p.refusal.empty()) return p;
@@ -267,7 +243,7 @@ member_admin::plan member_admin::plan_of(const client::member_change& c) const {
     p.refusal = "no voter would be left; to end a cluster, stop its nodes";
   else if (std::string loss = discards_other_history(c, in_force_, &context_.outside.transport); !loss.empty())
     std::tie(p.refusal, p.detail) = std::pair(std::move(loss), client::error_detail::force_discards_data);
-  else if (p.refusal = too_old(c, p.next); p.refusal.empty() && !c.force)
+  else if (!c.force)
     std::tie(p.refusal, p.detail) = std::pair(unsafe(p.next), client::error_detail::force_risks_majority);
   return p;
 }

@@ -92,7 +92,6 @@ class member_admin {
   [[nodiscard]] std::string unsafe(const roster& next, log_index logged = {}) const;
   void follow_probe(coro::time_point now);
   void propose(roster next, coro::time_point deadline, receiver done);
-  [[nodiscard]] std::string too_old(const client::member_change& c, const roster& next) const;
   [[nodiscard]] bool under_way() const;
   [[nodiscard]] bool alive(node_id id) const;
   [[nodiscard]] bool is_client_address(const std::string& address) const;

@@ -25,7 +25,7 @@ class member_relay {
       , transport_(transport)
       , next_id_(first_id) {}
 
-  /// Asks a connected member that has feature_relayed_changes. The answer comes from that member, when its stream
+  /// Asks a connected member. The answer comes from that member, when its stream
   /// breaks, or at the deadline. Earlier versions refuse all but changes of the members as `invalid`.
   void ask(node_id member, const relayed_request& r, coro::time_point now, coro::time_point deadline,
            relayed_receiver done);

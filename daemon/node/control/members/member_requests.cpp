@@ -36,25 +36,19 @@ void member_requests::take(node_id from, const wire::relay_request& m) {
   std::visit(serve, *r);
 }
 
-bool member_requests::takes_relayed(node_id member) const {
-  const auto its = context_.peers.find(member);
-  return its != context_.peers.end() && (its->second.features & wire::feature_relayed_changes) != 0 &&
-         context_.outside.transport.connected(member);
+bool member_requests::reaches(node_id member) const {
+  return context_.peers.contains(member) && context_.outside.transport.connected(member);
 }
 
 node_id member_requests::relaying_leader(at_follower how) const {
   if (how == at_follower::refuse) return {};
-  return !context_.leads() && takes_relayed(context_.soft.leader) ? context_.soft.leader : node_id();
+  return !context_.leads() && reaches(context_.soft.leader) ? context_.soft.leader : node_id();
 }
 
 void member_requests::join_at_leader(const client::join_request& r, coro::time_point deadline, member_receiver done) {
   const node_id leader = relaying_leader(at_follower::forward);
   if (!leader || relay_.is_crowded()) return done(admin_.join(r));
-  const auto answered = [this, r, done = std::move(done)](const member_answer& a) {
-    done(a.error == request_errc::invalid ? admin_.join(r)
-                                          : a); // a leader of an earlier version must be asked directly
-  };
-  relay_.ask(leader, r, context_.loop.now(), deadline, from_relay(answered));
+  relay_.ask(leader, r, context_.loop.now(), deadline, from_relay(std::move(done)));
 }
 
 void member_requests::change(const client::member_change& c, at_follower how, const credentials_ref& by,
@@ -85,11 +79,7 @@ void member_requests::transfer_leadership(const client::leader_transfer& t, at_f
   if (is_unproven_among_tenants(context_.state.store(), by)) return done(only_for_operators<member_answer>());
   const node_id leader = relaying_leader(how);
   if (!leader) return transfer_here(t, deadline, std::move(done));
-  const auto answered = [this, t, deadline, done = std::move(done)](const member_answer& a) {
-    if (a.error != request_errc::invalid) return done(a);
-    transfer_here(t, deadline, done); // the leader has an earlier version, so this sends the client there
-  };
-  relay_.ask(leader, t, context_.loop.now(), deadline, from_relay(answered));
+  relay_.ask(leader, t, context_.loop.now(), deadline, from_relay(std::move(done)));
 }
 
 void member_requests::transfer_here(const client::leader_transfer& t, coro::time_point deadline, member_receiver done) {
@@ -97,7 +87,7 @@ void member_requests::transfer_here(const client::leader_transfer& t, coro::time
 }
 
 void member_requests::ask_member(const client::member_question& q, coro::time_point deadline, relayed_receiver done) {
-  if (!takes_relayed(q.member))
+  if (!reaches(q.member))
     return done(client::client_error{.code = request_errc::invalid, .text = "this node cannot ask that member"});
   const auto request = std::visit([](const auto& what) { return relayed_request(what); }, q.what);
   relay_.ask(q.member, request, context_.loop.now(), deadline, std::move(done));

@@ -33,7 +33,7 @@ class member_requests final : public member_service {
                            coro::time_point deadline, member_receiver done) override;
   void ask_member(const client::member_question& q, coro::time_point deadline, relayed_receiver done) override;
 
-  [[nodiscard]] bool takes_relayed(node_id member) const;
+  [[nodiscard]] bool reaches(node_id member) const;
   /// The leader that this member passes a request on to; 0: it answers itself.
   [[nodiscard]] node_id relaying_leader(at_follower how) const;
   void change_here(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,

@@ -3,7 +3,6 @@
 #include "consensus/raft/quorum.hpp"
 #include "coro/net.hpp"
 #include "daemon/protocol/timetable.hpp"
-#include "wire/handshake.hpp"
 
 #include <utility>
 #include <variant>
@@ -11,19 +10,7 @@
 namespace quorumd::node {
 namespace {
 
-/// Names a member that may lack the feature; empty if there is none.
-std::string lacks_feature(const known_versions& v, std::uint64_t feature, const std::string& what) {
-  for (const auto& [other, record] : v.members.records) {
-    const auto p = v.peers.find(other);
-    const bool met = p != v.peers.end() && p->second.incarnation;
-    if (other == v.self || ((met ? p->second.features : v.common) & feature) != 0) continue;
-    return record.name + (met ? " runs a version that knows no " + what + ": upgrade it first"
-                              : " was not met yet, and may run a version that knows no " + what + ": start it first");
-  }
-  return {};
-}
-
-std::string set_timetable(const client::member_spec& asked, const known_versions& versions, member_record& record) {
+std::string set_timetable(const client::member_spec& asked, member_record& record) {
   if (asked.timetable == client::no_timetable) {
     record.timetable.clear();
     return {};
@@ -33,26 +20,21 @@ std::string set_timetable(const client::member_spec& asked, const known_versions
   if (const auto* mistake = std::get_if<std::string>(&read)) return asked.name + ": " + *mistake;
   if (const std::string why = std::get<client::timetable>(read).why_unusable(); !why.empty())
     return asked.name + ": on the leader's machine, " + why;
-  if (std::string old = lacks_feature(versions, wire::feature_timetables, "timetables"); !old.empty()) return old;
   record.timetable = asked.timetable;
   return {};
 }
 
 } // namespace
 
-std::string set_traits(client::member_action action, const client::member_spec& asked, const known_versions& versions,
-                       member_record& record) {
+std::string set_traits(client::member_action action, const client::member_spec& asked, member_record& record) {
   if (asked.witness && action != client::member_action::add)
     return asked.name + ": only a new member can become a witness";
   if (asked.priority && *asked.priority > client::priority_most)
     return asked.name + ": a priority is at most " + std::to_string(client::priority_most) + ", and " +
            std::to_string(*asked.priority) + " was asked for";
-  if (asked.priority || asked.witness)
-    if (std::string old = lacks_feature(versions, wire::feature_witnesses, "priorities and witnesses"); !old.empty())
-      return old;
   if (asked.priority) record.priority = *asked.priority;
   if (asked.witness) record.witness = true; // this never changes
-  return asked.timetable.empty() ? std::string() : set_timetable(asked, versions, record);
+  return asked.timetable.empty() ? std::string() : set_timetable(asked, record);
 }
 
 std::string set_address(node_id id, const std::string& address, roster& next) {

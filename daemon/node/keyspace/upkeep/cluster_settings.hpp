@@ -38,7 +38,6 @@ class cluster_settings {
  private:
   [[nodiscard]] std::uint64_t quota_bytes() const;
   [[nodiscard]] std::uint64_t history_bytes() const;
-  void add_age_limit();
 
   const kv::settings initial_;
   const bool enforced_;
@@ -48,7 +47,6 @@ class cluster_settings {
   node::observer& observer_;
   std::optional<kv::settings> told_;
   std::optional<term> proposed_in_;
-  bool owes_age_limit_ = false; ///< in that term: a member was absent or too old for it
 };
 
 } // namespace quorumd::node

@@ -10,19 +10,18 @@ constexpr auto silence_limit = std::chrono::seconds(20);
 constexpr std::uint64_t near_entries = 10'000; // a follower that keeps up lags by fewer entries
 } // namespace
 
-bool snapshot_delegation::knows_orders(node_id id) const {
+bool snapshot_delegation::is_connected(node_id id) const {
   const auto p = context_.peers.find(id);
-  return p != context_.peers.end() && p->second.up && !p->second.refused &&
-         (p->second.features & wire::feature_delegated_snapshots) != 0;
+  return p != context_.peers.end() && p->second.up && !p->second.refused;
 }
 
 /// The follower with the longest log, because its snapshot is probably the newest; 0: none.
 node_id snapshot_delegation::choose(node_id to) const {
-  if (own_.is_witness(to) || !knows_orders(to)) return {};
+  if (own_.is_witness(to) || !is_connected(to)) return {};
   node_id best;
   log_index most;
   for (const raft::peer_progress& p : context_.core.progress()) {
-    if (p.id == to || own_.is_witness(p.id) || !knows_orders(p.id)) continue;
+    if (p.id == to || own_.is_witness(p.id) || !is_connected(p.id)) continue;
     if (!p.recently_active || p.state != raft::peer_progress::state::replicate) continue;
     if (p.match + near_entries < context_.core.last_index() || p.match <= most) continue;
     best = p.id;

@@ -39,7 +39,7 @@ class snapshot_delegation {
     coro::time_point heard;
   };
   [[nodiscard]] node_id choose(node_id to) const;
-  [[nodiscard]] bool knows_orders(node_id id) const;
+  [[nodiscard]] bool is_connected(node_id id) const;
   void end(node_id to, const std::string& why);
 
   const raft_context& context_;

@@ -145,8 +145,7 @@ coro::task<storage::result<void>> snapshot_installer::begin(node_id from, wire::
   transfer_.reset();
   unfinished_ = c.mark.index;
   // An open file keeps its room after its removal, so do without old blocks on a full volume.
-  const bool offers =
-      !distrusts_ && context_.outside.wal.accepting_puts() && knows(context_.peers, from, wire::feature_known_blocks);
+  const bool offers = !distrusts_ && context_.outside.wal.accepting_puts() && is_up(context_.peers, from);
   stock_for_ = offers ? from : node_id();
   stock_.reset();
   const snapshot_place& place = context_.outside.snapshots;

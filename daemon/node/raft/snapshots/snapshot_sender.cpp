@@ -171,8 +171,8 @@ coro::task<void> snapshot_sender::wait_for_newer(transfer& t) {
 
 coro::task<void> snapshot_sender::send_chunks(node_id to, transfer& t, storage::snapshot_reader& reader) {
   std::uint64_t& offset = t.sent;
-  std::optional<wire::chunk_packer> packer; // a new stream to the member ends this transfer
-  if (context_.options.transfers.pack && knows(context_.peers, to, wire::feature_packed_chunks)) packer.emplace();
+  std::optional<wire::chunk_packer> packer;
+  if (context_.options.transfers.pack) packer.emplace();
   known_blocks known(reader.blocks());
   std::deque<std::uint64_t> under_way; // the ends of the chunks
   while (!t.ended()) {

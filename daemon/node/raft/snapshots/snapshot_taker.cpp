@@ -93,12 +93,6 @@ void snapshot_taker::lower_peak() {
   if (shortened_to_ > newest_.index) peak_.trailing_dropped();
 }
 
-/// A member that needs the plain format must be able to get this one's snapshot, or to start from it.
-void snapshot_taker::follow_format() {
-  const bool is_packed = newest_is_packed_.value_or(context_.state.began_packed());
-  if (is_packed && !context_.machine.queues().memory().is_packed()) take_now();
-}
-
 void snapshot_taker::applied() {
   follow_deletions();
   peak_.follow(context_.machine.queues().memory_bytes());
@@ -119,7 +113,6 @@ void snapshot_taker::maintain() {
   claim_space();
   check_excess();
   lower_peak();
-  follow_format();
   const bool full = !context_.outside.wal.accepting_puts();
   if (taking_) return;
   const bool released = kept_for_transfers_ && holders_.pinned({}).value_or(newest_.index) >= newest_.index;
@@ -203,7 +196,6 @@ void snapshot_taker::forget(log_index installed) {
   abandon();
   schedule_.restart_at(installed);
   peak_.clear();
-  newest_is_packed_.reset();
   newest_ = {};
   is_ahead_ = false;
   not_before_ = {};
@@ -236,7 +228,6 @@ coro::task<void> snapshot_taker::run() {
     }
     written_bytes_ = taken->bytes;
     excess_bytes_ = taken->bytes - std::min(taken->bytes, stored_bytes_);
-    newest_is_packed_ = taken->info.is_packed;
     schedule_.restart_at(mark_.index, taken->bytes - std::min(taken->bytes, memory_bytes_));
     peak_.snapshot_taken();
     newest_ = mark_;
@@ -275,8 +266,7 @@ void snapshot_taker::end_blocks() {
 
 coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   mark_ = mark_at(context_.machine.queues().reached());
-  const bool is_packed = context_.machine.queues().memory().is_packed();
-  blocks_.emplace(context_.machine.queues(), ready_, is_packed ? kv::snapshot_scope::packed : kv::snapshot_scope::all);
+  blocks_.emplace(context_.machine.queues(), ready_, kv::snapshot_scope::packed);
   stored_bytes_ = context_.machine.queues().stored_bytes();
   memory_bytes_ = context_.machine.queues().memory_bytes();
   peak_.snapshot_began(memory_bytes_);
@@ -288,8 +278,8 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
                                     .mark = mark_,
                                     .created_unix_ms = context_.loop.timers().the_clock().calendar_ms(),
                                     .uses_tls = policy_.uses_tls,
-                                    .is_packed = is_packed,
-                                    .plain_bytes = is_packed ? stored_bytes_ : 0};
+                                    .is_packed = true,
+                                    .plain_bytes = stored_bytes_};
   auto create = [place = context_.outside.snapshots, info] {
     return storage::snapshot_writer::create(place.files, place.directory, info);
   };

@@ -89,7 +89,6 @@ class snapshot_taker final : public snapshot_producer {
   [[nodiscard]] coro::task<storage::result<void>> write_blocks(storage::snapshot_writer& writer);
   void follow_deletions();
   void lower_peak();
-  void follow_format();
   void count_deleted(std::uint64_t bytes);
   [[nodiscard]] std::uint64_t expected_bytes() const;
   [[nodiscard]] bool would_free_log() const;
@@ -117,14 +116,13 @@ class snapshot_taker final : public snapshot_producer {
   coro::event ready_;                  ///< a further keyspace has reached the snapshot's index
   std::optional<group_blocks> blocks_; ///< the current snapshot's, until they are written
   wire::byte_buffer block_;
-  snapshot_mark mark_;                   ///< the current snapshot's
-  snapshot_mark newest_;                 ///< the last one since the start, unless one was installed since
-  std::optional<bool> newest_is_packed_; ///< empty: the newest snapshot is the one that was loaded
-  log_index shortened_to_;               ///< the last new beginning of the log
-  bool is_ahead_ = false;                ///< the log was last shortened before it had reached that snapshot
-  bool kept_for_transfers_ = false;      ///< the log may be shortened when the transfers end
-  log_index unwanted_;                   ///< the entries up to here do not trail a snapshot
-  log_index unpinned_;                   ///< the entries up to here do not even stay for a transfer or an archiver
+  snapshot_mark mark_;              ///< the current snapshot's
+  snapshot_mark newest_;            ///< the last one since the start, unless one was installed since
+  log_index shortened_to_;          ///< the last new beginning of the log
+  bool is_ahead_ = false;           ///< the log was last shortened before it had reached that snapshot
+  bool kept_for_transfers_ = false; ///< the log may be shortened when the transfers end
+  log_index unwanted_;              ///< the entries up to here do not trail a snapshot
+  log_index unpinned_;              ///< the entries up to here do not even stay for a transfer or an archiver
   snapshot_schedule schedule_;
   replay_peak peak_;
   coro::time_point failed_at_;      ///< the last failure

@@ -34,7 +34,7 @@ timing_service::timing_service(const raft_context& c)
 }
 
 bool timing_service::measures_with(node_id id) const {
-  return measures_ && knows(context_.peers, id, wire::feature_timing);
+  return measures_ && is_up(context_.peers, id);
 }
 
 void timing_service::turn_begins(coro::duration late) {

@@ -27,11 +27,10 @@ bool awaits_leaders_settings(const write_request& r, const raft_context& c) {
 
 } // namespace
 
-write_path::write_path(const raft_context& c, feature_levels& levels, time_stamps& stamps)
+write_path::write_path(const raft_context& c, time_stamps& stamps)
     : context_(c)
     , stores_(c.machine.queues())
     , pending_(c.machine.pending())
-    , levels_(levels)
     , stamps_(stamps)
     , replies_(c.outside.transport, c.core, stores_)
     , forwards_(c) {
@@ -224,17 +223,30 @@ void write_path::refuse_growth() {
   });
 }
 
-/// A leader enables the features that a write needs before it takes it. False: the write waits for that, or has failed.
+/// Whether a member may not know kv::level_max.
+bool write_path::has_older_member() const {
+  return std::ranges::any_of(context_.core.progress(), [this](const raft::peer_progress& p) {
+    return p.id != context_.self() && version_of(context_.peers, p.id) < wire::peer_version_max;
+  });
+}
+
+/// Proposes the level at most once a term. A state that lags behind the log costs one needless entry.
+void write_path::raise_level(std::uint16_t level, term& done_in) {
+  if (done_in == context_.soft.term || has_older_member()) return;
+  if (kv::has_level(context_.state.store(), level) || context_.log.propose(kv::command(kv::raise_level{level})))
+    done_in = context_.soft.term;
+}
+
+/// False: the write waits until the leader has applied its level, or has failed.
 bool write_path::has_its_level(write_request& r) {
-  if (r.level == 0 ||
-      (context_.leads() ? kv::has_level(context_.state.store(), r.level) : levels_.leader_supports(r.level)))
-    return true;
-  const std::string why =
-      context_.leads() ? levels_.raise(r.level, context_.clock.ticks()) : levels_.why_not_at_leader(r.level);
-  if (why.empty())
-    waiting_.block();
-  else
-    context_.sinks.failed(remove(r).to, request_errc::refused, why);
+  if (r.level == 0 || !context_.leads() || kv::has_level(context_.state.store(), r.level)) return true;
+  if (has_older_member()) {
+    context_.sinks.failed(remove(r).to, request_errc::refused,
+                          "not every member is known to support this request: upgrade and start all members first");
+    return false;
+  }
+  if (r.level == kv::keyspace_level) raise_level(kv::keyspace_level, keyspaces_raised_in_);
+  waiting_.block();
   return false;
 }
 
@@ -246,14 +258,13 @@ void write_path::pass_questions() {
       context_.sinks.write_failed(r.to, request_errc::timeout); // nobody hears it
     else if (context_.leads())
       context_.machine.answer_question(std::move(r));
-    else if (levels_.leader_supports(r.level))
-      forwards_.forward(context_.soft.leader, std::move(r));
     else
-      context_.sinks.failed(r.to, request_errc::refused, levels_.why_not_at_leader(r.level));
+      forwards_.forward(context_.soft.leader, std::move(r));
   }
 }
 
 void write_path::propose() {
+  if (context_.leads()) raise_level(kv::level_max, raised_in_);
   pass_questions();
   begin_turn();
   while (write_request* const r = next()) {

@@ -4,7 +4,6 @@
 #include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/common/requests/request_queues.hpp"
 #include "daemon/node/group/batch_merger.hpp"
-#include "daemon/node/raft/members/feature_levels.hpp"
 #include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/writes/batch_rhythm.hpp"
 #include "daemon/node/raft/writes/forward_replies.hpp"
@@ -26,9 +25,12 @@ namespace quorumd::node {
 /// until the log has room for them. The leader then appends the writes of a turn as one batch, and a follower forwards
 /// them. Renewals and other small questions about leases need no entry, so they pass the writes that wait. Belongs to
 /// the group's loop.
+///
+/// Before its first write, a leader raises the state to kv::level_max, unless a member has an older peer version. Only
+/// kv::keyspace_level waits for the first keyspace, because it also takes rights away.
 class write_path final : public request_queue {
  public:
-  write_path(const raft_context& c, feature_levels& levels, time_stamps& stamps);
+  write_path(const raft_context& c, time_stamps& stamps);
 
   void add(write_request r);
   /// Proposes or forwards the writes whose turn it is. Call it once a turn.
@@ -76,6 +78,8 @@ class write_path final : public request_queue {
   /// The write whose turn it is; null if there is none, or if no more may be on their way.
   [[nodiscard]] write_request* next();
   // These deal with the write that next() gave.
+  [[nodiscard]] bool has_older_member() const;
+  void raise_level(std::uint16_t level, term& done_in);
   [[nodiscard]] bool has_its_level(write_request& r);
   [[nodiscard]] bool copies_fit(write_request& r);
   [[nodiscard]] write_request remove(write_request& r, std::size_t further_cost = 0);
@@ -100,8 +104,9 @@ class write_path final : public request_queue {
   const raft_context& context_;
   const apply_queues& stores_;
   pending_table& pending_; ///< gets the proposed requests
-  feature_levels& levels_;
   time_stamps& stamps_;
+  term raised_in_;           ///< the last term in which this leader saw to kv::level_max
+  term keyspaces_raised_in_; ///< likewise for kv::keyspace_level
   forward_replies replies_;
   forwarder forwards_;
   keyspace_queue<write_request> waiting_; ///< for their turn, or for a leader

@@ -62,8 +62,7 @@ coro::task<void> peer_fetcher::run_ticks() {
 }
 
 void peer_fetcher::on_peer_up(node_id id, const wire::peer_info& info) {
-  const bool lends = (info.features & wire::feature_lent_entries) != 0;
-  up_[id] = {.name = info.name, .lends = lends, .declined = !lends};
+  up_[id] = {.name = info.name};
   changed_.set();
 }
 

@@ -43,7 +43,7 @@ class peer_fetcher final : private wire::peer_handler {
  private:
   struct member {
     std::string name;
-    bool lends = false;    ///< its version lends entries, and it has answered so far
+    bool lends = true;     ///< it has answered so far
     bool declined = false; ///< to lend the current entry
     bool asked = false;    ///< on its current stream; a question is lost if another stream replaces that one
   };

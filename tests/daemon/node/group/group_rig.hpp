@@ -66,7 +66,6 @@ class arrival_order final : public ordering {
   std::uint32_t begin_turn() override { return context_.clock.count(); }
 
   bool propose_for(kv::keyspace_id, std::span<const kv::command>) override { return false; }
-  std::string raise_level(std::uint16_t) override { return "levels are fixed"; }
   void save_commit() override { machine_.state_to_change().commit_saved(last_); }
   void applied() override {}
   [[nodiscard]] bool has_leader() const override { return true; }

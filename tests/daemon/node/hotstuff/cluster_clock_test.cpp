@@ -22,14 +22,12 @@ struct clock_rig {
   void jump_to(std::uint64_t ms) {
     calendar_ms = ms;
     wait(0);
-    ask(3);
+    ask();
   }
-  /// The other members have an earlier version.
-  void ask(std::size_t count) {
+  void ask() {
     REQUIRE(clock.wants_round());
     const std::vector all{toy_member(1).id(), toy_member(2).id(), toy_member(3).id()};
-    round = clock.begin_round({.epoch = {}, .seats = toy_charter().seats_in(0)}, std::span(all).first(count),
-                              std::span(all).subspan(count));
+    round = clock.begin_round({.epoch = {}, .seats = toy_charter().seats_in(0)}, all);
   }
   void wait(std::uint64_t ms) { clock.read(now += std::chrono::milliseconds(ms), calendar_ms += ms); }
   void hear(const std::vector<std::uint64_t>& all) {
@@ -72,7 +70,7 @@ TEST_CASE("one wrong calendar is never signed, whichever answers are lost") {
     r.wait(ms);
     true_ms += ms;
     if (r.clock.wants_round()) {
-      r.ask(3);
+      r.ask();
       r.hear(std::vector(dice.below(4), true_ms));
     }
     if (r.waits()) continue;
@@ -80,16 +78,6 @@ TEST_CASE("one wrong calendar is never signed, whichever answers are lost") {
     corrected += r.calendar_ms != true_ms ? 1 : 0;
   }
   CHECK(corrected > 500);
-}
-
-TEST_CASE("among earlier versions, a contradicted member waits for a second answer, but not for ever") {
-  clock_rig r(right_ms + day_ms);
-  for (const bool waits : {true, false}) {
-    r.wait(3000);
-    r.ask(1);
-    r.hear({r.calendar_ms - day_ms});
-    CHECK(r.waits() == waits);
-  }
 }
 
 TEST_CASE("a right calendar stays") {
@@ -113,11 +101,6 @@ TEST_CASE("a right calendar stays") {
     r.hear({1, 1, 1});
     ++r.round;
     r.hear({right_ms, right_ms});
-  }
-  SUBCASE("among earlier versions and a silent member") {
-    r.wait(2000);
-    r.ask(1);
-    r.wait(2000);
   }
   CHECK_FALSE(r.waits());
   CHECK(r.clock.now_ms() == r.calendar_ms);

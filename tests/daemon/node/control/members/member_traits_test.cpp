@@ -9,17 +9,12 @@
 
 namespace quorumd::node::test {
 
-TEST_CASE("a timetable needs known time zones, a member that can lead, and members that know timetables") {
-  members_world w;
+TEST_CASE("a timetable needs known time zones, and a member that can lead") {
   member_record record;
   const auto set = [&](const std::string& text) {
     const client::member_spec asked{.name = "n1", .address = {}, .new_name = {}, .priority = {}, .timetable = text};
-    return set_traits(client::member_action::update, asked, {n1, w.tracker.in_force(), w.peers}, record);
+    return set_traits(client::member_action::update, asked, record);
   };
-  CHECK(set("07:00-19:00 UTC=80").starts_with("n2 was not met yet"));
-  w.meet(n2, wire::feature_witnesses);
-  CHECK(set("07:00-19:00 UTC=80") == "n2 runs a version that knows no timetables: upgrade it first");
-  w.meet(n2, wire::feature_timetables);
   CHECK(set("07:00-19:00 Mars/Tharsis=80").contains("the time zone Mars/Tharsis is unknown"));
   CHECK(set("at noon").starts_with("n1: expected [DAYS]"));
   CHECK(record.timetable.empty());

@@ -20,10 +20,10 @@ TEST_CASE("membership guard: refuses a member that comes with another data direc
   guard_rig r;
   r.lead();
   r.apply(entry_kind::incarnations, membership::encode(n2, incarnation(22)));
-  r.meet(n2, 0, incarnation(22));
+  r.meet(n2, incarnation(22));
   r.guard.check();
   CHECK(r.streams.refused.empty());
-  r.meet(n2, 0, incarnation(23));
+  r.meet(n2, incarnation(23));
   r.guard.check();
   r.guard.check();
   CHECK(r.streams.refused.size() == 1);

@@ -14,8 +14,8 @@ TEST_CASE("incarnation recorder: records the first data directory of each connec
   } r;
   r.lead();
   const log_index before = r.core.last_index();
-  r.meet(n2, 0, incarnation(22));
-  r.meet(n3, 0, incarnation(33)); // no member
+  r.meet(n2, incarnation(22));
+  r.meet(n3, incarnation(33)); // no member
   r.incarnations.maintain(100);
   CHECK(r.told == std::map<node_id, incarnation>{{n1, incarnation(11)}, {n2, incarnation(22)}});
   CHECK(r.core.last_index() == before + 2);
@@ -23,7 +23,7 @@ TEST_CASE("incarnation recorder: records the first data directory of each connec
   CHECK(r.core.last_index() == before + 2);
   r.settle();
   CHECK(r.state.members().recorded(n2) == incarnation(22));
-  r.meet(n2, 0, incarnation(23));
+  r.meet(n2, incarnation(23));
   r.incarnations.maintain(200);
   CHECK(r.core.last_index() == before + 2);
 }

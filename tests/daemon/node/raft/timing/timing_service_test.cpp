@@ -26,11 +26,10 @@ struct timed_follower : raft_world {
     options.timing = {.mode = mode, .minute = 600ms};
     return context;
   }
-  timed_follower(client::timing_mode mode, std::uint64_t features)
+  explicit timed_follower(client::timing_mode mode)
       : raft_world({.members = {.voters = {n1, n2, n3}}}, slow_timers())
       , service(with_mode(mode)) {
     peers[n2].up = true;
-    peers[n2].features = features;
     const raft::heartbeat beat{.term = term(1), .commit = {}, .within_us = 10'000};
     for (int i = 0; i < 2000; ++i) {
       time.advance(10ms);
@@ -55,7 +54,7 @@ struct timed_follower : raft_world {
 } // namespace
 
 TEST_CASE("timing: the core, the transport, the log and the leader all get the same patience") {
-  timed_follower f(client::timing_mode::measured, wire::feature_timing);
+  timed_follower f(client::timing_mode::measured);
   CHECK(f.service.patience_ticks() == 10);
   CHECK(f.core.quiet_ticks() <= 10);
   CHECK(f.transport.patience == std::pair<node_id, coro::duration>(n2, 100ms));
@@ -64,14 +63,11 @@ TEST_CASE("timing: the core, the transport, the log and the leader all get the s
   CHECK(f.service.sleep_ticks_max() == 3);
 }
 
-TEST_CASE("timing: with fixed timing, or an earlier version as leader, the stream waits for the configured timeout") {
-  for (const auto& [mode, features] : {std::pair(client::timing_mode::fixed, wire::feature_timing),
-                                       std::pair(client::timing_mode::measured, std::uint64_t{0})}) {
-    const timed_follower f(mode, features);
-    CHECK(f.transport.patience == std::pair<node_id, coro::duration>(n2, 1s));
-    CHECK(f.logged == 0s);
-    CHECK(f.told_patience() == 0s);
-  }
+TEST_CASE("timing: with fixed timing, the stream waits for the configured timeout") {
+  const timed_follower f(client::timing_mode::fixed);
+  CHECK(f.transport.patience == std::pair<node_id, coro::duration>(n2, 1s));
+  CHECK(f.logged == 0s);
+  CHECK(f.told_patience() == 0s);
 }
 
 } // namespace quorumd::node::test

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorumd::node::test {
@@ -18,12 +19,12 @@ using namespace std::chrono_literals;
 struct write_rig : raft_world {
   client_sink client;
   store_quota quota{state, *this};
-  member_tracker tracker{context, {}};
-  feature_levels levels{context, tracker};
   lone_cluster alone;
   time_stamps stamps{context, alone};
-  write_path writes{context, levels, stamps};
+  write_path writes{context, stamps};
 
+  write_rig(std::in_place_t, const roster& members)
+      : raft_world(members) {}
   explicit write_rig(const write_limits& limits = {},
                      std::size_t uncommitted_bytes_max = std::size_t{64} * 1024 * 1024) {
     static_cast<write_limits&>(options) = limits;
@@ -165,6 +166,52 @@ TEST_CASE("write path: a turn is due when an expected batch has not come") {
   r.time.advance(1ms);
   r.turn();
   CHECK(r.writes.due() == coro::time_point::max());
+}
+
+TEST_CASE("write path: a leader raises the level unasked, and that of keyspaces only for a keyspace") {
+  write_rig r;
+  r.lead();
+  const auto commit_raise = [&] {
+    r.turn();
+    r.turn();
+    const auto raised = r.log.take<kv::raise_level>();
+    REQUIRE(raised.size() == 1);
+    proposal p = kv::encode_command(r.arena, raised[0]);
+    REQUIRE(r.core.propose({&p, 1}).has_value());
+    r.settle();
+  };
+  commit_raise();
+  CHECK(kv::has_level(r.state.store(), kv::level_max));
+  CHECK(kv::has_level(r.state.store(), kv::link_level));
+  CHECK_FALSE(kv::has_level(r.state.store(), kv::keyspace_level));
+
+  r.writes.add({.to = {.sink = &r.client, .id = 1},
+                .deadline = r.time.now() + 1s,
+                .command = kv::encode_command(r.arena, kv::put{.key = "catalog"}),
+                .level = kv::keyspace_level});
+  commit_raise();
+  CHECK(kv::has_level(r.state.store(), kv::keyspace_level));
+  CHECK(r.turn() == 1);
+}
+
+TEST_CASE("write path: a member with an older peer version holds the level back") {
+  roster two;
+  two.members.voters = {n1};
+  two.members.learners = {n2};
+  write_rig r(std::in_place, two);
+  r.peers[n2].version = wire::peer_version_max - 1;
+  r.lead();
+  r.writes.add({.to = {.sink = &r.client, .id = 1},
+                .deadline = r.time.now() + 1s,
+                .command = kv::encode_command(r.arena, kv::put{.key = "new"}),
+                .level = kv::level_max});
+  CHECK(r.turn() == 1);
+  CHECK(r.client.heard().at(0).contains("upgrade and start all members first"));
+  CHECK(r.log.take<kv::raise_level>().empty());
+
+  r.peers[n2].version = wire::peer_version_max;
+  r.turn();
+  CHECK(r.log.take<kv::raise_level>().size() == 1);
 }
 
 TEST_CASE("write path: a write that needs a feature holds up only its lane, and a question needs no entry") {

@@ -31,7 +31,7 @@ entry entry_of(std::uint64_t in_term, const std::string& payload) {
   return entry::make(in_group, term(in_term), log_index(5), entry_kind::command, std::as_bytes(std::span(payload)));
 }
 
-wire::transport_options options_of(std::uint64_t id, std::uint64_t features, const std::string& other) {
+wire::transport_options options_of(std::uint64_t id, const std::string& other) {
   wire::transport_options o;
   o.listen = {"127.0.0.1", 0};
   o.election_timeout = 60s; // under a sanitizer, a large entry keeps a loop silent for long
@@ -43,7 +43,6 @@ wire::transport_options options_of(std::uint64_t id, std::uint64_t features, con
             .boot = boot_id(id),
             .client_address = {},
             .software = {},
-            .features = features,
             .members = {{node_id(1), "n1", "127.0.0.1:1"}, {node_id(2), "n2", other}},
             .members_index = log_index(1)};
   return o;
@@ -53,10 +52,10 @@ wire::transport_options options_of(std::uint64_t id, std::uint64_t features, con
 class lender final : public wire::peer_handler {
  public:
   /// The first transfer of its snapshot ends in the middle, without a word.
-  lender(entry has, std::uint64_t features, std::vector<std::byte> snapshot = {})
+  explicit lender(entry has, std::vector<std::byte> snapshot = {})
       : has_(std::move(has))
       , snapshot_(std::move(snapshot))
-      , transport_(loop_, network_, entropy_, options_of(2, features, "127.0.0.1:1"), *this, observer_) {
+      , transport_(loop_, network_, entropy_, options_of(2, "127.0.0.1:1"), *this, observer_) {
     loop_.start();
     std::promise<void> listening;
     loop_.post([&] {
@@ -123,7 +122,7 @@ struct borrower {
   }
   storage::result<void> fetch(const std::string& other, node::fetch_timeouts patience = brief,
                               bool third_is_away = false) {
-    wire::transport_options others = options_of(1, wire::feature_lent_entries, other);
+    wire::transport_options others = options_of(1, other);
     if (third_is_away) others.self.members.push_back({node_id(3), "n3", "127.0.0.1:1"});
     node::peer_fetcher peers(others, clock, network, entropy, observer, patience);
     const auto name = peers.fetch_entry(files, {segment, 0, *read_entry_header(whole.encoded())});
@@ -147,7 +146,7 @@ struct borrower {
 // The copy from another member is written to the old place. This includes the largest possible entry.
 TEST_CASE("a lost entry is restored from a member that has it") {
   for (const std::string& payload : {std::string("the original"), std::string(entry_payload_max, 'x')}) {
-    lender other(entry_of(3, payload), wire::feature_lent_entries);
+    lender other(entry_of(3, payload));
     borrower b(payload);
     const auto fetched = b.fetch(other.address(), node::fetch_timeouts{});
     REQUIRE_MESSAGE(fetched.has_value(), fetched.error().message());
@@ -156,11 +155,10 @@ TEST_CASE("a lost entry is restored from a member that has it") {
   }
 }
 
-// That member has compacted the entry, or has another one there, like a witness. Or it has an earlier version and is
-// not even asked.
+// That member has compacted the entry, or has another one there, like a witness.
 TEST_CASE("a member without the entry is asked once, and the search ends soon if no member has it") {
-  const auto check = [](entry has, std::uint64_t features, int asked, const std::string& why) {
-    lender other(std::move(has), features);
+  const auto check = [](entry has, int asked, const std::string& why) {
+    lender other(std::move(has));
     borrower b;
     const auto fetched = b.fetch(other.address());
     REQUIRE(fetched.has_error());
@@ -169,17 +167,15 @@ TEST_CASE("a member without the entry is asked once, and the search ends soon if
     CHECK(other.asked == asked);
     CHECK_FALSE(b.repaired());
   };
-  check(entry_of(4, "the original"), wire::feature_lent_entries, 1, "n2: it left");
-  check(entry_of(3, "The original"), wire::feature_lent_entries, 1, "n2: its entry differs");
-  check(entry::make(in_group, term(3), log_index(5), entry_kind::withheld, {}), wire::feature_lent_entries, 1,
-        "n2: its entry differs");
-  check(entry_of(3, "the original"), 0, 0, "no member that is reached gives entry 5");
+  check(entry_of(4, "the original"), 1, "n2: it left");
+  check(entry_of(3, "The original"), 1, "n2: its entry differs");
+  check(entry::make(in_group, term(3), log_index(5), entry_kind::withheld, {}), 1, "n2: its entry differs");
 }
 
 // One of three members does not have the entry. The third may have it. Without the third there is no leader either,
 // which could send a snapshot.
 TEST_CASE("the search waits for the other members while there are too few for a leader") {
-  lender other(entry_of(4, "the original"), wire::feature_lent_entries);
+  lender other(entry_of(4, "the original"));
   borrower b;
   const auto began = std::chrono::steady_clock::now();
   const auto fetched = b.fetch(other.address(), brief, true);
@@ -201,9 +197,9 @@ TEST_CASE("the search for lost entries ends if no member can be asked") {
 
 // No member answers, so the node gives up and reports it.
 TEST_CASE("the search for a snapshot ends if no member sends one") {
-  lender silent(entry_of(3, "the original"), 0);
+  lender silent(entry_of(3, "the original"));
   borrower b;
-  const wire::transport_options others = options_of(1, 0, silent.address());
+  const wire::transport_options others = options_of(1, silent.address());
   node::peer_fetcher peers(others, b.clock, b.network, b.entropy, b.observer, {.nobody = 300ms});
   const auto fetched = peers.fetch_snapshot({b.files, "snapshots", cluster_id(1), in_group}, log_index(5), nullptr);
   REQUIRE(fetched.has_error());
@@ -219,10 +215,10 @@ TEST_CASE("a snapshot is asked for again if its sender breaks off without a word
       {.cluster = cluster_id(1), .group = in_group, .mark = snapshot_at, .created_unix_ms = 0});
   REQUIRE(writer.value()->append(std::vector<std::byte>(1000)).has_value());
   const std::string path = writer.value()->finish().value().path;
-  lender other(entry_of(3, "the original"), 0, its_files.contents(path));
+  lender other(entry_of(3, "the original"), its_files.contents(path));
   borrower b;
   REQUIRE(b.files.make_directory("/snapshots").has_value());
-  const wire::transport_options others = options_of(1, 0, other.address());
+  const wire::transport_options others = options_of(1, other.address());
   node::peer_fetcher peers(others, b.clock, b.network, b.entropy, b.observer, {.answer = 200ms});
   const auto fetched = peers.fetch_snapshot({b.files, "/snapshots", cluster_id(1), in_group}, log_index(5), nullptr);
   REQUIRE_MESSAGE(fetched.has_value(), fetched.error().message());
