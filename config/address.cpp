@@ -2,6 +2,7 @@
 
 #include "config/config.hpp"
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_replace.h>
@@ -88,7 +89,7 @@ boost::system::result<address, bad_address> read_address(std::string_view text, 
     if (const auto complaint = complaint_about_host(out.host); !complaint.empty() && !(is_place && out.host == "*"))
       return expected(std::string(complaint), text);
   }
-  const auto number = parse_count(port.substr(1));
+  const auto number = parse_number(port.substr(1));
   if (!number || (*number == 0 && !is_place) || *number > 65535)
     return expected("a port is a number from 1 to 65535", text);
   out.port = static_cast<std::uint16_t>(*number);

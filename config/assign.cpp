@@ -1,5 +1,6 @@
 #include "config/table.hpp"
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
 #include "consensus/types/overloaded.hpp"
 
 #include <absl/strings/ascii.h>
@@ -111,7 +112,7 @@ complaint assign(const value_spec& value, settings& to, std::string_view text) {
       overloaded{
           [&](const duration_value& v) { return take_number(v, to, text, parse_duration(text), duration_hint); },
           [&](const size_value& v) { return take_size(v, to, text); },
-          [&](const count_value& v) { return take_number(v, to, text, parse_count(text), count_hint); },
+          [&](const count_value& v) { return take_number(v, to, text, parse_number(text), count_hint); },
           [&](const name_value& v) { return take_name(v, to, text); },
           [&](const path_value& v) { return take_path(v, to, text); },
           [&](const address_value& v) { return take_address(v, to, text); },

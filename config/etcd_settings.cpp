@@ -2,6 +2,7 @@
 
 #include "config/etcd_translation.hpp"
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
 
 #include <absl/strings/ascii.h>
 
@@ -34,7 +35,7 @@ void translate_compaction(translation& t) {
   if (mode != "revision" && mode != "periodic")
     return t.wrong("auto-compaction-mode", "expected periodic or revision, got " + in_quotes(mode));
   const std::string text = t.flags.text(flag, "0");
-  const auto count = parse_count(text.substr(text.starts_with('+') ? 1 : 0));
+  const auto count = parse_number(text.substr(text.starts_with('+') ? 1 : 0));
   const std::uint64_t ms = count ? std::min(*count, hours_max) * 3'600'000 : t.milliseconds_in(flag, text);
   if (ms == 0) return;
   if (mode == "periodic")
@@ -63,7 +64,7 @@ void translate_limits(translation& t) {
 
 void copy_duration(translation& t, const char* key, const char* flag, std::uint64_t least_ms, std::uint64_t most_ms) {
   const std::string text = t.flags.text(flag, "0");
-  const std::uint64_t ms = t.milliseconds_in(flag, text + (parse_count(text) ? "ns" : "")); // as in etcd's file
+  const std::uint64_t ms = t.milliseconds_in(flag, text + (parse_number(text) ? "ns" : "")); // as in etcd's file
   if (ms != 0) t.set(key, flag, duration_of(t.within(flag, ms, least_ms, most_ms, " ms")));
 }
 

@@ -3,6 +3,7 @@
 #include "config/etcd_words.hpp"
 #include "config/table.hpp"
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_replace.h>
@@ -26,13 +27,9 @@ std::string in_one_line(const T& value) {
 /// Go also reads `0x10` and `1_000`. Helm writes large numbers as `8.589934592e+09`, which etcd takes from its file.
 std::optional<std::uint64_t> go_number(std::string text) {
   std::erase(text, '_');
-  if (const auto decimal = parse_count(text)) return decimal;
+  if (const auto decimal = parse_number(text)) return decimal;
+  if (text.starts_with("0x") || text.starts_with("0X")) return parse_number(text.substr(2), 16);
   double n = 0;
-  if (text.starts_with("0x") || text.starts_with("0X")) {
-    char* end = nullptr;
-    const std::uint64_t hex = std::strtoull(text.c_str(), &end, 16);
-    return *end == 0 ? std::optional(hex) : std::nullopt;
-  }
   const bool is_whole = absl::SimpleAtod(text, &n) && n >= 0 && n < 2e19 && std::floor(n) == n;
   return is_whole ? std::optional(static_cast<std::uint64_t>(std::min(n, 1e19))) : std::nullopt;
 }

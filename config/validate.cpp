@@ -4,6 +4,7 @@
 #include "config/values.hpp"
 #include "consensus/types/capacity.hpp"
 #include "consensus/types/copy_prefix.hpp"
+#include "consensus/types/number.hpp"
 
 #include <algorithm>
 #include <array>
@@ -327,7 +328,7 @@ class checker {
   void etcd_version() {
     const std::string& v = s_.etcd.version;
     const std::size_t dot = v.rfind('.');
-    rule(v.starts_with("3.") && dot > 2 && parse_count(v.substr(2, dot - 2)) >= 4U && parse_count(v.substr(dot + 1)),
+    rule(v.starts_with("3.") && dot > 2 && parse_number(v.substr(2, dot - 2)) >= 4U && parse_number(v.substr(dot + 1)),
          {"etcd.version"}, "expected 3.MINOR.PATCH from 3.4.0 on, got " + in_quotes(v));
   }
 

@@ -2,12 +2,12 @@
 
 #include "config/utf8.hpp"
 #include "consensus/types/hex.hpp"
+#include "consensus/types/number.hpp"
 
 #include <absl/strings/ascii.h>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <vector>
 
@@ -89,11 +89,11 @@ const unit* find_unit(const std::array<unit, N>& units, std::string_view word) {
 /// The quantity in the smallest unit; nothing if that is no whole number, or too large.
 std::optional<std::uint64_t> in_smallest(const quantity& q, std::uint64_t factor) {
   constexpr std::size_t decimals_max = 6; // 10^6 times the largest factor fits into 64 bits
-  const auto whole = parse_count(q.whole);
+  const auto whole = parse_number(q.whole);
   if (!whole || *whole > value_max / factor || q.decimals.size() > decimals_max) return std::nullopt;
   std::uint64_t scale = 1;
   for (std::size_t i = 0; i < q.decimals.size(); ++i) scale *= 10;
-  const std::uint64_t part = parse_count(q.decimals).value_or(0) * factor;
+  const std::uint64_t part = parse_number(q.decimals).value_or(0) * factor;
   const std::uint64_t value = *whole * factor;
   if (part % scale != 0 || value > value_max - part / scale) return std::nullopt;
   return value + part / scale;
@@ -175,13 +175,6 @@ std::string count_hint(std::string_view text) {
       return {};
   }
   return digits.size() == text.size() ? "" : "write it without separators, as " + digits;
-}
-
-std::optional<std::uint64_t> parse_count(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return value;
 }
 
 std::string format_duration(std::chrono::milliseconds value) {

@@ -15,8 +15,6 @@ namespace quorumd::config {
 /// Reads `512B`, `64KiB`, `64MiB`, `1GiB` or `1TiB`. Also reads `64 mib`, `1.5GiB`, and a number of bytes without a
 /// unit. Returns bytes; nothing for `64MB`, which has two meanings.
 [[nodiscard]] std::optional<std::uint64_t> parse_size(std::string_view text);
-/// Reads decimal digits only.
-[[nodiscard]] std::optional<std::uint64_t> parse_count(std::string_view text);
 /// Reads `true`, `yes`, `on`, `false`, `no` or `off`, also with capitals.
 [[nodiscard]] std::optional<bool> parse_switch(std::string_view text);
 

@@ -204,7 +204,7 @@ std::optional<mistake> usual_mistake(std::string_view line, const std::string& s
   }
   const std::size_t colon = line.find(':');
   const bool no_space = colon != std::string_view::npos && colon + 1 < line.size() && line[colon + 1] != ' ' &&
-                        line[colon + 1] != '\r' && line.find_first_of(" #", start) > colon;
+                        line.find_first_of(" #", start) > colon;
   if (no_space) return mistake{source, number, colon + 2, "expected a space after the colon"};
   return std::nullopt;
 }
@@ -223,15 +223,12 @@ std::optional<mistake> no_break_indent(std::string_view text, const std::string&
 
 } // namespace
 
-std::optional<yaml_node> read_yaml(std::string_view file, const std::string& source, std::vector<mistake>& found) {
-  std::string text = to_utf8(file);
-  for (std::size_t i = 0; i < text.size(); ++i) // a CR alone ends a line in YAML, but not in yaml-cpp
-    if (text[i] == '\r' && text[i + 1] != '\n') text[i] = '\n';
+std::optional<yaml_node> read_yaml(std::string_view text, const std::string& source, std::vector<mistake>& found) {
   if (auto wrong = no_break_indent(text, source)) {
     found.push_back(std::move(*wrong));
     return std::nullopt;
   }
-  std::istringstream in{text};
+  std::istringstream in{std::string(text)};
   try {
     YAML::Parser parser(in);
     tree_builder first(source, found);

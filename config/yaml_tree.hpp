@@ -42,10 +42,10 @@ struct yaml_node {
   [[nodiscard]] std::string described() const;
 };
 
-/// Reads a file with one YAML document, in UTF-8 or UTF-16. Adds an error for features that YAML allows and a
+/// Reads one YAML document, as coro::decode_text() gives it. Adds an error for features that YAML allows and a
 /// configuration must not use: duplicate keys, aliases, tags, keys that are not plain text, further documents. Returns
 /// nothing if the text is not YAML.
-[[nodiscard]] std::optional<yaml_node> read_yaml(std::string_view file, const std::string& source,
+[[nodiscard]] std::optional<yaml_node> read_yaml(std::string_view text, const std::string& source,
                                                  std::vector<mistake>& found);
 
 } // namespace quorumd::config

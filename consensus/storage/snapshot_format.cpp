@@ -3,9 +3,9 @@
 #include "consensus/types/crc32c.hpp"
 #include "consensus/types/hex.hpp"
 #include "consensus/types/little_endian.hpp"
+#include "consensus/types/number.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 
 namespace quorumd::storage {
@@ -132,13 +132,8 @@ std::string snapshot_name(group_id group, log_index index, quorumd::term term, s
 
 std::optional<parsed_snapshot_name> parse_snapshot_name(std::string_view name, std::string_view kind) {
   if (name.size() != 50 + kind.size()) return std::nullopt;
-  std::uint64_t values[3] = {};
-  for (std::size_t i = 0; i < 3; ++i) {
-    const char* from = name.data() + 17 * i;
-    const auto [end, e] = std::from_chars(from, from + 16, values[i], 16);
-    if (e != std::errc() || end != from + 16) return std::nullopt;
-  }
-  const parsed_snapshot_name parsed{group_id(values[0]), log_index(values[1]), term(values[2])};
+  const auto field = [&](std::size_t i) { return parse_number(name.substr(17 * i, 16), 16).value_or(0); };
+  const parsed_snapshot_name parsed{group_id(field(0)), log_index(field(1)), term(field(2))};
   if (snapshot_name(parsed.group, parsed.index, parsed.term, kind) != name) return std::nullopt;
   return parsed;
 }

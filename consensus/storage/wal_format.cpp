@@ -4,9 +4,9 @@
 #include "consensus/types/hex.hpp"
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/little_endian.hpp"
+#include "consensus/types/number.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 
 namespace quorumd::storage {
@@ -112,10 +112,8 @@ std::string sequence_digits(std::uint64_t sequence) {
 }
 
 std::optional<std::uint64_t> parse_sequence(std::string_view digits) {
-  std::uint64_t value = 0;
-  const auto [end, e] = std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-  if (e != std::errc() || sequence_digits(value) != digits) return std::nullopt;
-  return value;
+  const auto value = parse_number(digits, 16);
+  return value && sequence_digits(*value) == digits ? value : std::nullopt;
 }
 
 std::string segment_name(std::uint64_t sequence) {

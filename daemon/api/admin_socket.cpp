@@ -1,5 +1,7 @@
 #include "daemon/api/admin_socket.hpp"
 
+#include "consensus/types/number.hpp"
+
 #include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>
@@ -9,7 +11,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <filesystem>
 #include <system_error>
@@ -24,13 +25,6 @@ std::string sentence(const std::string& what, const std::string& path, int error
 
 bool is_out_of_space(int error) {
   return error == ENOSPC || error == EDQUOT;
-}
-
-std::optional<std::uint32_t> number(const std::string& text) {
-  std::uint32_t value = 0;
-  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (failed != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
 }
 
 /// Splits `NAME:LEVEL`. The configuration has checked the level.
@@ -80,7 +74,7 @@ std::vector<std::string> admins::add(const std::vector<std::string>& users, cons
   std::vector<std::string> unknown;
   for (const std::string& item : users) {
     const auto [name, level] = split_level(item);
-    if (const auto id = number(name))
+    if (const auto id = parse_number<std::uint32_t>(name))
       users_.push_back({*id, level});
     else if (const passwd* found = ::getpwnam(name.c_str()))
       users_.push_back({found->pw_uid, level});
@@ -89,7 +83,7 @@ std::vector<std::string> admins::add(const std::vector<std::string>& users, cons
   }
   for (const std::string& item : groups) {
     const auto [name, level] = split_level(item);
-    if (const auto id = number(name))
+    if (const auto id = parse_number<std::uint32_t>(name))
       groups_.push_back({*id, level});
     else if (const ::group* found = ::getgrnam(name.c_str()))
       groups_.push_back({found->gr_gid, level});

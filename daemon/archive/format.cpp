@@ -3,6 +3,8 @@
 #include "consensus/types/crc32c.hpp"
 #include "consensus/types/hex.hpp"
 #include "consensus/types/little_endian.hpp"
+#include "consensus/types/number.hpp"
+#include "coro/utc.hpp"
 #include "wire/peer_message.hpp"
 
 #include <absl/time/time.h>
@@ -52,9 +54,7 @@ result<std::uint64_t> take_checked_version(std::string_view& bytes, std::uint64_
 }
 
 point_id id_at(std::string_view name, std::size_t at) {
-  std::uint64_t id = 0;
-  std::from_chars(name.data() + at, name.data() + at + id_digits, id, 16);
-  return point_id(id);
+  return point_id(parse_number(name.substr(at, id_digits), 16).value_or(0));
 }
 
 } // namespace
@@ -65,8 +65,8 @@ std::string object_name::name() const {
                              : is == kind::seal     ? ".seal"
                              : is == kind::intent   ? ".intent"
                                                     : ".end";
-  return absl::FormatTime(name_time, absl::FromUnixMillis(static_cast<std::int64_t>(at_ms)), absl::UTCTimeZone()) +
-         '-' + hex64(from.value()) + '-' + hex64(id.value()) + suffix + (is_encrypted ? ".age" : "");
+  return coro::utc_text(at_ms, coro::time_form::file_name_ms) + '-' + hex64(from.value()) + '-' + hex64(id.value()) +
+         suffix + (is_encrypted ? ".age" : "");
 }
 
 std::optional<object_name> object_name::named(std::string_view name) {

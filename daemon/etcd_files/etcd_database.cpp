@@ -5,10 +5,10 @@
 #include "daemon/etcd_files/bolt_writer.hpp"
 #include "daemon/etcd_files/etcd_layout.hpp"
 
+#include "consensus/types/number.hpp"
 #include "rpc.pb.h"
 
 #include <algorithm>
-#include <charconv>
 
 namespace quorumd::etcd_files {
 namespace {
@@ -32,9 +32,7 @@ void add_to_outline(database_outline& o, const bolt_reader::pair& p) {
   } else if (p.bucket == "lease") {
     o.leases.insert(static_cast<std::int64_t>(from_big_endian(p.key)));
   } else if (p.bucket == "members") {
-    std::uint64_t id = 0;
-    std::from_chars(p.key.data(), p.key.data() + p.key.size(), id, 16);
-    o.members[id] = p.value;
+    o.members[parse_number(p.key, 16).value_or(0)] = p.value;
   } else if (p.bucket == "alarm") {
     etcdserverpb::AlarmMember alarm;
     o.has_corrupt_alarm |= parse_stored(alarm, p.key) && alarm.alarm() == etcdserverpb::CORRUPT;

@@ -1,10 +1,10 @@
 #include "daemon/kv/copy_limits.hpp"
 
 #include "consensus/types/copy_prefix.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/kv/store.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
@@ -147,10 +147,7 @@ std::optional<std::uint64_t> copy_limits::configured(std::string_view prefix) co
   const std::string key = limit_key_of(prefix);
   const auto found = store_.range({.key = key, .range_end = {}});
   if (!found || found->kvs.empty()) return std::nullopt;
-  const std::string_view digits = found->kvs.front().value;
-  std::uint64_t bytes = 0;
-  const auto [end, wrong] = std::from_chars(digits.data(), digits.data() + digits.size(), bytes);
-  return wrong == std::errc() && end == digits.data() + digits.size() ? std::optional(bytes) : std::nullopt;
+  return parse_number(found->kvs.front().value);
 }
 
 std::uint64_t copy_limits::share(std::string_view prefix, std::uint64_t left, std::uint64_t capacity) const {

@@ -1,10 +1,12 @@
 #pragma once
 
+#include "consensus/types/number.hpp"
+#include "coro/utc.hpp"
+
 #include <absl/time/time.h>
 #include <boost/json.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <string>
 
@@ -12,7 +14,6 @@ namespace quorumd::link {
 
 /// Every time has the same length, so that a transaction can compare marks as texts.
 inline constexpr const char* time_format = "%Y-%m-%dT%H:%M:%E3SZ";
-inline constexpr std::uint64_t unix_ms_max = 253'402'300'799'999; // the end of the year 9999
 
 /// Reads the fields of an object, and notes if one is missing or wrong.
 class fields {
@@ -39,16 +40,13 @@ class fields {
     return static_cast<std::uint64_t>(v->get_int64());
   }
   [[nodiscard]] std::uint64_t hex(const char* name) const {
-    const std::string digits = find(name) == nullptr ? "" : text(name);
-    std::uint64_t value = 0;
-    std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-    return value;
+    return find(name) == nullptr ? 0 : parse_number(text(name), 16).value_or(0);
   }
   [[nodiscard]] std::uint64_t unix_ms(const char* name) const {
     const std::string shown = text(name);
     absl::Time t;
     if (shown.empty() || !expect(absl::ParseTime(time_format, shown, &t, nullptr))) return 0;
-    return std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(absl::ToUnixMillis(t), 0)), unix_ms_max);
+    return std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(absl::ToUnixMillis(t), 0)), coro::unix_ms_max);
   }
   bool expect(bool holds) const { // NOLINT(modernize-use-nodiscard): it also notes the result
     sound_ = sound_ && holds;

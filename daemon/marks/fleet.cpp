@@ -1,6 +1,7 @@
 #include "daemon/marks/fleet.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "coro/utc.hpp"
 #include "daemon/marks/copy_report.hpp"
 #include "daemon/marks/fields.hpp"
 
@@ -33,7 +34,9 @@ client::site_row read_report(std::string_view text, const moment& now) {
   const boost::json::value all = boost::json::parse(text.substr(0, kv::mark_bytes_max), unread);
   bool sound = !unread;
   const fields f(&all, sound);
-  const auto ms = [&](const char* name) { return std::chrono::milliseconds(std::min(f.number(name), unix_ms_max)); };
+  const auto ms = [&](const char* name) {
+    return std::chrono::milliseconds(std::min(f.number(name), coro::unix_ms_max));
+  };
   client::site_row site{.version = printable(f.text("version"), version_bytes_max),
                         .reads = f.flag("reads"),
                         .error = printable(f.text("error"), error_bytes_max),

@@ -1,10 +1,10 @@
 #include "daemon/marks/mark.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "coro/utc.hpp"
 #include "daemon/marks/fields.hpp"
 
 #include <absl/strings/ascii.h>
-#include <absl/time/time.h>
 #include <boost/json.hpp>
 
 #include <algorithm>
@@ -17,12 +17,6 @@ namespace json = boost::json;
 
 constexpr std::array<std::string_view, 4> step_names{"changes", "fill", "values", "sweep"};
 constexpr std::size_t next_bytes_max = 1024;
-
-std::string time_text(std::uint64_t unix_ms) {
-  if (unix_ms == 0) return {};
-  const absl::Time t = absl::FromUnixMillis(static_cast<std::int64_t>(std::min(unix_ms, unix_ms_max)));
-  return absl::FormatTime(time_format, t, absl::UTCTimeZone());
-}
 
 pass read_pass(const fields& f) {
   const auto* const named = std::ranges::find(step_names, f.text("step"));
@@ -58,7 +52,7 @@ kv::history_point mark::reached() const {
 }
 
 std::string mark::text() const {
-  json::object o{{"as_of", time_text(as_of.unix_ms)},
+  json::object o{{"as_of", as_of.unix_ms == 0 ? "" : coro::utc_text(as_of.unix_ms, coro::time_form::iso_ms)},
                  {"whole", whole},
                  {"revision", revision.value()},
                  {"home", home},

@@ -1,5 +1,6 @@
 #include "daemon/receipt/document.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "consensus/types/hex.hpp"
 #include "daemon/receipt/json_form.hpp"
 

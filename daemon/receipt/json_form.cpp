@@ -1,6 +1,5 @@
 #include "daemon/receipt/json_form.hpp"
 
-#include <absl/strings/escaping.h>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
@@ -76,20 +75,6 @@ std::optional<boost::json::value> parse_json(std::string_view text) {
   boost::json::value v = boost::json::parse(text, failed, {}, options);
   if (failed || names_in(v) != count_marks(text, ":")) return std::nullopt;
   return v;
-}
-
-std::string to_base64(std::string_view bytes) {
-  return absl::Base64Escape({bytes.data(), bytes.size()});
-}
-
-std::string to_base64(std::span<const std::byte> bytes) {
-  return to_base64(std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
-}
-
-std::optional<std::string> from_base64(std::string_view text) {
-  std::string bytes;
-  if (!absl::Base64Unescape({text.data(), text.size()}, &bytes) || to_base64(bytes) != text) return std::nullopt;
-  return bytes;
 }
 
 } // namespace quorumd::receipt

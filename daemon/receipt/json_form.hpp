@@ -16,9 +16,4 @@ namespace quorumd::receipt {
 /// Nothing unless the text is JSON in which no object has a name twice. Readers would disagree about such an object.
 [[nodiscard]] std::optional<boost::json::value> parse_json(std::string_view text);
 
-[[nodiscard]] std::string to_base64(std::string_view bytes);
-[[nodiscard]] std::string to_base64(std::span<const std::byte> bytes);
-/// Nothing unless to_base64() gives this very text.
-[[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
-
 } // namespace quorumd::receipt

@@ -1,5 +1,6 @@
 #include "daemon/receipt/statement.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/overloaded.hpp"
 #include "daemon/kv/codec/command_codec.hpp"

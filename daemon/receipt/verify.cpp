@@ -1,13 +1,14 @@
 #include "daemon/receipt/verify.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "consensus/types/hex.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/receipt/document.hpp"
 #include "daemon/receipt/json_form.hpp"
 #include "wire/tls/ed25519.hpp"
 #include "wire/tls/sha256.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <span>
 #include <utility>
@@ -45,14 +46,13 @@ std::string_view text_in(const value& v, std::string_view name) {
 }
 
 std::string bytes_in(const value& v, std::string_view name) {
-  const std::optional<std::string> decoded = from_base64(text_in(v, name));
+  const std::optional<std::string> decoded = from_canonical_base64(text_in(v, name));
   return well_formed(decoded ? &*decoded : nullptr, name);
 }
 
 std::uint64_t number_in(const value& v, std::string_view name) {
   const std::string_view text = text_in(v, name);
-  std::uint64_t n = 0;
-  std::from_chars(text.data(), text.data() + text.size(), n);
+  const std::uint64_t n = parse_number(text).value_or(0);
   return well_formed(std::to_string(n) == text ? &n : nullptr, name);
 }
 

@@ -1,10 +1,8 @@
 #include "daemon/server/audit_log.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "coro/utc.hpp"
 #include "daemon/telemetry/logging.hpp"
-
-#include <fmt/chrono.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -12,6 +10,7 @@
 #include <cstdio>
 #include <cstring>
 #include <fcntl.h>
+#include <format>
 #include <string_view>
 #include <unistd.h>
 #include <utility>
@@ -119,8 +118,7 @@ audit_log::~audit_log() {
 }
 
 std::string audit_log::line_of(const node::audit_record& r, system_clock::time_point at) const {
-  std::string line = fmt::format(R"({{"time":"{:%Y-%m-%dT%H:%M:%S}.{:03}Z")", fmt::gmtime(system_clock::to_time_t(at)),
-                                 at.time_since_epoch() / std::chrono::milliseconds(1) % 1000);
+  std::string line = std::format(R"({{"time":"{}")", coro::utc_text(at, coro::time_form::iso_ms));
   add_field(line, "node", node_);
   add_field(line, "keyspace", r.keyspace);
   add_field(line, "user", r.user);
@@ -130,8 +128,8 @@ std::string audit_log::line_of(const node::audit_record& r, system_clock::time_p
   add_field(line, "outcome", !r.missing.empty() ? "refused" : !r.error.empty() ? "failed" : "done");
   add_field(line, "missing", r.missing);
   add_field(line, "error", r.error);
-  if (r.deleted_keys != 0) line += fmt::format(R"(,"deleted":{},"revision":{})", r.deleted_keys, r.deleted_at.value());
-  if (r.entry) line += fmt::format(R"(,"entry":{})", r.entry.value());
+  if (r.deleted_keys != 0) line += std::format(R"(,"deleted":{},"revision":{})", r.deleted_keys, r.deleted_at.value());
+  if (r.entry) line += std::format(R"(,"entry":{})", r.entry.value());
   return line + "}\n";
 }
 

@@ -3,6 +3,7 @@
 #include "config/values.hpp"
 #include "config/yaml_tree.hpp"
 #include "consensus/types/hex.hpp"
+#include "consensus/types/number.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -24,11 +25,11 @@ class charter_reader {
     if (!has_root({"name", "serial", "first", "backup", "level", "members", "weights", "settings"}))
       return config::mistakes(found_);
     if (const config::yaml_node* n = required(*root_, "name")) charter_.name = name_in(*n, n->text);
-    read(*root_, "serial", charter_.serial, config::parse_count, "a number");
+    read(*root_, "serial", charter_.serial, count_in, "a number");
     read(*root_, "first", charter_.first, hash_in, "64 hexadecimal digits");
     read(*root_, "backup", charter_.backup, hash_in, "64 hexadecimal digits");
     std::uint64_t level = ledger::first_level; // a file has the same hash in every version
-    read(*root_, "level", level, config::parse_count, "a number");
+    read(*root_, "level", level, count_in, "a number");
     charter_.level = static_cast<std::uint16_t>(std::min<std::uint64_t>(level, UINT16_MAX));
     read_members();
     charter_.weights = {std::vector<std::uint32_t>(charter_.members.size(), 1)};
@@ -52,12 +53,11 @@ class charter_reader {
     return found == map.children.end() ? nullptr : &*found;
   }
 
+  static std::optional<std::uint64_t> count_in(std::string_view text) { return parse_number(text); }
+
   static std::optional<hotstuff::digest> hash_in(std::string_view text) {
     hotstuff::digest d{};
-    const auto bytes = bytes_of_hex<hotstuff::bytes>(text);
-    if (!bytes || bytes->size() != d.size()) return std::nullopt;
-    std::ranges::copy(*bytes, d.begin());
-    return d;
+    return decode_hex(text, d) ? std::optional(d) : std::nullopt;
   }
 
   bool expect(bool holds, const config::yaml_node& n, const std::string& what) {
@@ -145,7 +145,7 @@ class charter_reader {
       std::vector<std::uint32_t>& weights = charter_.weights.emplace_back();
       for (const std::string_view name : names) {
         std::uint64_t weight = 0;
-        if (required(row, name) != nullptr) read(row, name, weight, config::parse_count, "a whole number");
+        if (required(row, name) != nullptr) read(row, name, weight, count_in, "a whole number");
         weights.push_back(static_cast<std::uint32_t>(std::min<std::uint64_t>(weight, UINT32_MAX)));
       }
     }
@@ -156,7 +156,7 @@ class charter_reader {
     const char* const size = "a size, such as 256MiB";
     read(n, "quota_bytes", charter_.settings.quota_bytes, config::parse_size, size);
     read(n, "history_bytes_max", charter_.settings.history_bytes_max, config::parse_size, size);
-    read(n, "keep_revisions", charter_.settings.keep_revisions, config::parse_count, "a number");
+    read(n, "keep_revisions", charter_.settings.keep_revisions, count_in, "a number");
     read(n, "snapshot_every_bytes", charter_.snapshot_every_bytes, config::parse_size, size);
   }
 

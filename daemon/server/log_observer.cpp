@@ -5,18 +5,19 @@
 #include "config/phrases/units.hpp"
 #include "config/values.hpp"
 #include "consensus/types/capacity.hpp"
+#include "consensus/types/hex.hpp"
 #include "daemon/health/rows.hpp"
 #include "daemon/kv/quota.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/telemetry/logging.hpp"
 #include "wire/member_endpoints.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <format>
 #include <unistd.h>
 #include <utility>
 
@@ -53,7 +54,7 @@ log_event with_request(log_event e, const api::request_report& r) {
   add(", key '{key}'", r.subject.key);
   add(" up to '{range_end}'", r.subject.range_end);
   add(", agent '{agent}'", r.client.agent);
-  return e.with("connection", fmt::format("{:012x}", r.client.id));
+  return e.with("connection", std::format("{:012x}", r.client.id));
 }
 
 std::string host_and_keyspace(const client::client_row& c) {
@@ -66,7 +67,7 @@ std::string log_observer::name(node_id id) const {
   if (!id) return "an unknown node";
   const std::lock_guard lock(mutex_);
   const auto found = names_.find(id);
-  return found == names_.end() ? fmt::format("{:016x}", id.value()) : found->second;
+  return found == names_.end() ? hex64(id.value()) : found->second;
 }
 
 log_observer::log_observer(const std::vector<wire::member>& members, const kv::settings& configured, audit_log& audit,
@@ -89,7 +90,7 @@ void log_observer::members_changed(const node::roster& now) {
     std::vector<std::string> sorted;
     for (const node_id id : ids) sorted.push_back(now.name_of(id));
     std::sort(sorted.begin(), sorted.end());
-    return fmt::format("{}", fmt::join(sorted, ", "));
+    return absl::StrJoin(sorted, ", ");
   };
   log_event e("members_changed", "members since entry {index}: voters {voters}", now.index.value(),
               names(now.members.voters));
@@ -174,7 +175,7 @@ void log_observer::snapshot_installed(log_index index) {
 }
 void log_observer::incarnation_recorded(node_id member, incarnation i) {
   telemetry::info("directory_recorded", "recording the data directory of {member}: incarnation {incarnation}",
-                  name(member), fmt::format("{:016x}", i.value()));
+                  name(member), hex64(i.value()));
 }
 void log_observer::member_refused(node_id member, const std::string& why) {
   say(severity::error, name(member) + why,

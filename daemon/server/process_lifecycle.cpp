@@ -3,10 +3,9 @@
 #include "config/exit_codes.hpp"
 #include "daemon/telemetry/logging.hpp"
 
-#include <fmt/format.h>
-
 #include <csignal>
 #include <cstdlib>
+#include <format>
 
 namespace quorumd::daemon {
 namespace {
@@ -35,7 +34,7 @@ void process_lifecycle::announce(const config::settings& s, const wire::local_id
   telemetry::info("etcd_version", "enabled capabilities for version {version}",
                   s.etcd.version.substr(0, s.etcd.version.rfind('.')));
   telemetry::info("etcd_published", "published {{Name:{member} ClientURLs:[{url}]} to cluster {cluster_id}", self.name,
-                  config::url{s.advertise.client, tls}.text(), fmt::format("{:x}", self.cluster.value()));
+                  config::url{s.advertise.client, tls}.text(), std::format("{:x}", self.cluster.value()));
   telemetry::info("etcd_published", "published local member to cluster through raft");
   telemetry::info("etcd_ready", "ready to serve client requests");
   for (const client_listener& l : bound)

@@ -3,8 +3,7 @@
 #include "config/keys.hpp"
 #include "daemon/telemetry/logging.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 namespace quorumd::daemon {
@@ -78,12 +77,12 @@ reloaded reload(config::settings& current, const reread& again) {
   const auto changes = config::changed_keys(current, *fresh);
   for (const config::key_change& c : changes) {
     if (take(c.path, current, *fresh, out))
-      out.tell(fmt::format("{} is now {} instead of {}", c.path, c.after, c.before));
+      out.tell(std::format("{} is now {} instead of {}", c.path, c.after, c.before));
     else if (is_of_the_cluster(c.path))
-      out.warn(fmt::format("{} is a setting of the cluster. To change it, run 'quorumd settings {}={}'", c.path, c.path,
+      out.warn(std::format("{} is a setting of the cluster. To change it, run 'quorumd settings {}={}'", c.path, c.path,
                            c.after));
     else
-      out.warn(fmt::format("{} stays {} until a restart. Then it becomes {}", c.path, c.before, c.after));
+      out.warn(std::format("{} stays {} until a restart. Then it becomes {}", c.path, c.before, c.after));
   }
   if (changes.empty()) out.tell("the configuration has not changed");
   return out;

@@ -6,10 +6,10 @@
 #include "wire/tls/authority.hpp"
 #include "wire/tls/chain_rules.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::daemon {
@@ -178,9 +178,9 @@ std::string security::check_own_name(const config::tls_settings& s) const {
   if (found->front().is_user)
     return file + ": the certificate is a user's. The extended key usage of a member's allows servers and clients";
   if (std::ranges::count(names, name_) != 0) return {};
-  return fmt::format("{}: the certificate is for {}, and this node is {}. A member's certificate has the member's name "
+  return std::format("{}: the certificate is for {}, and this node is {}. A member's certificate has the member's name "
                      "among its alternative names",
-                     file, names.empty() ? "no name" : fmt::format("{}", fmt::join(names, ", ")), name_);
+                     file, names.empty() ? "no name" : absl::StrJoin(names, ", "), name_);
 }
 
 std::string security::read_all(const config::tls_settings& s) {
@@ -221,7 +221,7 @@ void security::reload(const config::tls_settings& s, reloaded& out) {
   for (const std::string& warning : warnings()) out.warn("TLS: " + warning);
   warned_ = {};
   count_days();
-  out.tell(fmt::format("TLS: certificates, keys and revocation lists were read again; this node's certificate is valid "
+  out.tell(std::format("TLS: certificates, keys and revocation lists were read again; this node's certificate is valid "
                        "for {} more days",
                        days_left_.load()));
 }

@@ -4,8 +4,7 @@
 #include "daemon/server/options.hpp"
 #include "daemon/telemetry/logging.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 namespace quorumd::daemon {
@@ -100,7 +99,7 @@ void site::warn_of_expiry() {
   warned_ = steady_clock::now();
   const auto files = context_->current();
   telemetry::warn("link_certificate_expires", "link: {certificate} {state}. {} at the centre, and put the result there",
-                  files->expiring(), left < days(0) ? "has expired" : fmt::format("expires in {} days", left.count()),
+                  files->expiring(), left < days(0) ? "has expired" : std::format("expires in {} days", left.count()),
                   files->expires_by_ca() ? "Renew that CA" : "Run 'quorumd cert renew'");
 }
 

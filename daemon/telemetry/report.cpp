@@ -1,5 +1,6 @@
 #include "daemon/telemetry/report.hpp"
 
+#include "consensus/types/number.hpp"
 #include "daemon/api/etcd/calls/methods.hpp"
 #include "daemon/api/etcd/encoding/grpc_status.hpp"
 #include "daemon/api/session/call_counts.hpp"
@@ -336,7 +337,8 @@ std::uint64_t started_ns() {
       ::clock_gettime(CLOCK_REALTIME, &now) != 0)
     return 0;
   const auto ns = [](const timespec& t) { return static_cast<std::int64_t>(t.tv_sec) * 1'000'000'000 + t.tv_nsec; };
-  const auto after_boot = static_cast<std::int64_t>(std::strtoull(at + 1, nullptr, 10)) * (1'000'000'000 / ticks);
+  const std::string_view started(at + 1, std::strcspn(at + 1, " "));
+  const std::int64_t after_boot = parse_number<std::int64_t>(started).value_or(0) * (1'000'000'000 / ticks);
   return static_cast<std::uint64_t>(ns(now) - ns(booted) + after_boot);
 }
 

@@ -1,9 +1,9 @@
 #include "daemon/telemetry/service_manager.hpp"
 
 #include "config/phrases/plain_line.hpp"
+#include "consensus/types/number.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -15,16 +15,6 @@
 
 namespace quorumd::telemetry {
 namespace {
-
-/// The whole text as a number.
-std::optional<std::uint64_t> number(const char* text) {
-  if (text == nullptr) return std::nullopt;
-  const std::string_view digits(text);
-  std::uint64_t n = 0;
-  const auto [end, wrong] = std::from_chars(digits.data(), digits.data() + digits.size(), n);
-  if (wrong != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-  return n;
-}
 
 /// One datagram to $NOTIFY_SOCKET: a path, or a name in the abstract namespace, which begins with @.
 void notify(std::string_view state) {
@@ -71,11 +61,12 @@ void service_manager::alive() {
 }
 
 std::optional<std::chrono::microseconds> service_manager::watchdog_interval() const {
-  const auto microseconds = number(std::getenv("WATCHDOG_USEC"));
+  const char* const interval = std::getenv("WATCHDOG_USEC");
+  const auto microseconds = parse_number(interval == nullptr ? "" : interval);
   if (!microseconds || *microseconds == 0 || *microseconds > INT64_MAX) return std::nullopt;
   // The variables of a parent's watchdog are inherited, and are not for this process.
   if (const char* const pid = std::getenv("WATCHDOG_PID"); pid != nullptr)
-    if (number(pid) != static_cast<std::uint64_t>(::getpid())) return std::nullopt;
+    if (parse_number<pid_t>(pid) != ::getpid()) return std::nullopt;
   return std::chrono::microseconds(*microseconds);
 }
 

@@ -1,4 +1,5 @@
 #include "config/keys.hpp"
+#include "coro/text_file.hpp"
 #include "tests/config/documents.hpp"
 #include "tests/config/sample.hpp"
 
@@ -112,7 +113,7 @@ TEST_CASE("the example is read alike as Ansible writes it, and with other line e
     REQUIRE(text.contains(from));
     for (std::size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size())
       text.replace(at, from.size(), to);
-    const auto read = parse(text, "q.yaml");
+    const auto read = parse(quorumd::coro::decode_text(text).value(), "q.yaml");
     if (read.has_error()) FAIL(read.error().text());
     return *read;
   };

@@ -1,3 +1,4 @@
+#include "coro/text_file.hpp"
 #include "tests/config/documents.hpp"
 #include "tests/config/sample.hpp"
 
@@ -11,7 +12,9 @@ namespace {
 
 /// Parses the text. Any text must give a valid configuration or errors with positions.
 void survive(const std::string& text) {
-  const auto read = parse(text, "f.yaml");
+  const auto decoded = quorumd::coro::decode_text(text);
+  if (!decoded) return;
+  const auto read = parse(*decoded, "f.yaml");
   if (read.has_value()) return;
   REQUIRE_FALSE(read.error().list().empty());
   for (const mistake& m : read.error().list()) {

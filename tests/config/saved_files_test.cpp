@@ -1,4 +1,5 @@
 #include "config/utf8.hpp"
+#include "coro/text_file.hpp"
 #include "tests/config/sample.hpp"
 
 #include <doctest/doctest.h>
@@ -31,34 +32,21 @@ std::string utf16(const std::string& text, bool big_endian) {
 TEST_CASE("a file is read in the encodings that editors use") {
   const std::string little = "\xff\xfe";
   const std::string big = "\xfe\xff";
-  for (const std::string& file :
-       {"\xef\xbb\xbf" + sample, with_windows_line_ends(sample), little + utf16(with_windows_line_ends(sample), false),
-        big + utf16(sample, true), utf16(sample, false), utf16(sample, true)}) {
-    const auto read = parse(file, "f.yaml");
+  for (const std::string& file : {"\xef\xbb\xbf" + sample, with_windows_line_ends(sample),
+                                  little + utf16(with_windows_line_ends(sample), false), big + utf16(sample, true)}) {
+    const auto read = parse(quorumd::coro::decode_text(file).value(), "f.yaml");
     REQUIRE(read.has_value());
     CHECK(read->listen.client == address{"127.0.0.1", 12379});
     CHECK(read->cluster.members.size() == 2);
   }
 }
 
-// The encoding is the same however the file is cut into pieces.
-TEST_CASE("UTF-16 becomes UTF-8 in pieces of any size") {
-  const std::string file("\xff\xfe"
-                         "a\0\xe4\0\xac\x20\x3d\xd8\x00\xde\x3d\xd8",
-                         14);
-  for (const std::size_t piece : {1u, 2u, 3u, 5u, 100u}) {
-    utf8_converter converter;
-    std::string out;
-    for (std::size_t at = 0; at < file.size(); at += piece)
-      converter.feed(out, std::string_view(file).substr(at, piece));
-    converter.finish(out);
-    CHECK(out == "aä€😀\xef\xbf\xbd"); // the last character is cut off
-  }
-  CHECK(to_utf8("") == "");
-  CHECK(to_utf8("a") == "a");
-  CHECK(to_utf8("\xef\xbb\xbf"
-                "ab") == "ab");
-  CHECK(to_utf8("k\xfc\xff") == "k\xfc\xff");
+TEST_CASE("only a well-formed character of UTF-8 has a size") {
+  for (const std::string_view good : {"a", "ä", "€", "😀", "\xf4\x8f\xbf\xbf"})
+    CHECK(character_bytes(good) == good.size());
+  for (const char* bad :
+       {"\x80", "\xc3", "\xc3(", "\xc0\x80", "\xe0\x9f\xbf", "\xed\xa0\x80", "\xf4\x90\x80\x80", "\xff"})
+    CHECK(character_bytes(bad) == 0);
 }
 
 // YAML's own errors do not help here: "end of map not found", "illegal map value".

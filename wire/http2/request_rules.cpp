@@ -1,8 +1,9 @@
 #include "wire/http2/request_rules.hpp"
 
+#include "consensus/types/number.hpp"
+
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 namespace quorumd::http2 {
 namespace {
@@ -32,12 +33,9 @@ bool request_rules::header(std::string_view name, std::string_view value) {
   if (!is_name(name) || std::ranges::contains(of_http_1, name)) return false;
   if (name == "te") return value == "trailers";
   if (name != "content-length") return true;
-  std::uint64_t length = 0;
-  const char* const end = value.data() + value.size();
-  const auto read = std::from_chars(value.data(), end, length);
-  if (length_ || read.ec != std::errc() || read.ptr != end) return false;
-  length_ = length;
-  return true;
+  if (length_) return false;
+  length_ = parse_number(value);
+  return length_.has_value();
 }
 
 bool request_rules::pseudo_header(std::string_view name, std::string_view value) {

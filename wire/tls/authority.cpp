@@ -1,6 +1,5 @@
 #include "wire/tls/authority.hpp"
 
-#include "consensus/types/hex.hpp"
 #include "wire/tls/openssl.hpp"
 #include "wire/tls/pem.hpp"
 
@@ -10,7 +9,9 @@
 #include <array>
 #include <cstring>
 #include <ctime>
+#include <format>
 #include <functional>
+#include <span>
 #include <utility>
 
 namespace quorumd::tls {
@@ -117,10 +118,7 @@ bool may_name_user(std::string name) {
 
 std::string hex_text(const unsigned char* bytes, std::size_t n) {
   std::string out;
-  for (std::size_t i = 0; i < n; ++i) {
-    if (i != 0) out += ':';
-    append_hex(out, bytes[i]);
-  }
+  for (const unsigned char byte : std::span(bytes, n)) out += std::format("{}{:02x}", out.empty() ? "" : ":", byte);
   return out;
 }
 

@@ -1,5 +1,6 @@
 #include "wire/tls/context.hpp"
 
+#include "coro/utc.hpp"
 #include "wire/host_names.hpp"
 #include "wire/tls/chain_rules.hpp"
 #include "wire/tls/culprits.hpp"
@@ -191,7 +192,7 @@ std::string context::read_identity() {
   expiring_ = std::move(first.name);
   if (X509_cmp_current_time(X509_get0_notBefore(own)) > 0)
     warnings_.push_back(options_.certificate + ": the certificate is valid only from " +
-                        time_text(time_of(X509_get0_notBefore(own))));
+                        coro::utc_text(time_of(X509_get0_notBefore(own)), coro::time_form::readable));
   struct stat file{};
   if (::stat(options_.key.c_str(), &file) == 0 && (file.st_mode & S_IROTH) != 0)
     warnings_.push_back(options_.key + ": every user of this machine can read the private key: chmod o-r it");
@@ -242,7 +243,7 @@ std::string context::read_revocations() {
       const ASN1_TIME* const next = X509_CRL_get0_nextUpdate(crl.get());
       if (next != nullptr && X509_cmp_current_time(next) < 0)
         warnings_.push_back(path + ": a newer revocation list of " + issuer + " was due on " +
-                            time_text(time_of(next)) + "; this one stays in force");
+                            coro::utc_text(time_of(next), coro::time_form::readable) + "; this one stays in force");
       lists_.push_back({std::move(crl)});
     }
   }

@@ -1,5 +1,6 @@
 #include "wire/tls/culprits.hpp"
 
+#include "coro/utc.hpp"
 #include "wire/tls/error.hpp"
 #include "wire/tls/pem.hpp"
 
@@ -32,7 +33,7 @@ std::chrono::system_clock::time_point end_of_validity(const X509* c) {
 std::string fault_of_ca(int result, const X509* ca) {
   switch (result) {
   case X509_V_ERR_CERT_HAS_EXPIRED:
-    return "has expired (" + time_text(end_of_validity(ca)) + ")";
+    return "has expired (" + coro::utc_text(end_of_validity(ca), coro::time_form::readable) + ")";
   case X509_V_ERR_CERT_NOT_YET_VALID:
     return "is not valid yet: compare the clocks of both machines";
   case X509_V_ERR_CERT_REVOKED:
@@ -89,7 +90,8 @@ boost::system::error_code take_handshake_error(const context& own, const SSL* co
       reason == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED || reason == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE;
   if (!is_refused || own.expiring().empty() || own.expires() > std::chrono::system_clock::now()) return plain;
   return certificate_error(std::string("it refused this end's ") + (own.expires_by_ca() ? "chain: " : "certificate: ") +
-                           own.expiring() + " has expired (" + time_text(own.expires()) + ")");
+                           own.expiring() + " has expired (" +
+                           coro::utc_text(own.expires(), coro::time_form::readable) + ")");
 }
 
 expiry first_to_expire(const context_options& o, const std::vector<certificate_ptr>& shown) {

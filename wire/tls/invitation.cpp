@@ -41,11 +41,10 @@ bool apply_cipher(bool encrypts, std::string_view secret, std::string& text, std
 } // namespace
 
 std::string new_invitation_secret() {
-  std::string digits(invitation_secret_digits, '\0');
-  const int drawn = RAND_priv_bytes(room_of(digits), static_cast<int>(digits.size()));
+  std::string secret(invitation_secret_digits / 2, '\0');
+  const int drawn = RAND_priv_bytes(room_of(secret), static_cast<int>(secret.size()));
   QUORUMD_INVARIANT(drawn == 1, "OpenSSL has random numbers");
-  for (char& c : digits) c = lower_hex_digits[c & 15];
-  return digits;
+  return hex_of_bytes(secret);
 }
 
 std::string invitation_proof(std::string_view secret) {

@@ -43,16 +43,20 @@ std::string check_path(const std::string& path) {
   return zero == std::string::npos ? "" : path.substr(0, zero) + ": a zero byte follows in the file's name";
 }
 
-} // namespace
-
-std::string read_file(const std::string& path, std::string& into) {
+std::string read_with(decltype(coro::read_text_file) read, const std::string& path, std::string& into) {
   into.clear();
   if (std::string wrong = check_path(path); !wrong.empty()) return wrong;
-  auto text = coro::read_text_file(path, file_bytes_max);
+  auto text = read(path, file_bytes_max);
   if (!text && text.error().value() == EFBIG) return path + ": it has more than 4 MiB, which no such file has";
   if (!text) return path + ": " + text.error().message();
   into = *std::move(text);
   return {};
+}
+
+} // namespace
+
+std::string read_file(const std::string& path, std::string& into) {
+  return read_with(coro::read_text_file, path, into);
 }
 
 std::string write_file(const std::string& path, std::string_view text, bool secret) {
@@ -114,10 +118,12 @@ std::string read_public_key(const std::string& path, key_ptr& into) {
 
 std::string read_revocation_lists(const std::string& path, std::vector<crl_ptr>& into) {
   std::string bytes;
-  if (std::string wrong = read_file(path, bytes); !wrong.empty()) return wrong;
+  if (std::string wrong = read_with(coro::read_file_bytes, path, bytes); !wrong.empty()) return wrong;
   const std::size_t before = into.size();
-  const bio_ptr from = over(bytes);
-  if (bytes.contains("-----BEGIN")) {
+  const auto text = coro::decode_text(bytes);
+  const bool is_pem = text && text->contains("-----BEGIN");
+  const bio_ptr from = over(is_pem ? *text : bytes);
+  if (is_pem) {
     while (X509_CRL* const one = PEM_read_bio_X509_CRL(from.get(), nullptr, nullptr, nullptr)) into.emplace_back(one);
     if (!ended_well()) return path + ": it is damaged";
   } else if (X509_CRL* const one = d2i_X509_CRL_bio(from.get(), nullptr)) {
@@ -131,15 +137,6 @@ std::chrono::system_clock::time_point time_of(const ASN1_TIME* t) {
   std::tm parts{};
   if (t == nullptr || ASN1_TIME_to_tm(t, &parts) != 1) return {};
   return std::chrono::system_clock::from_time_t(::timegm(&parts));
-}
-
-std::string time_text(std::chrono::system_clock::time_point t) {
-  const std::time_t seconds = std::chrono::system_clock::to_time_t(t);
-  std::tm parts{};
-  std::array<char, 64> text{};
-  ::gmtime_r(&seconds, &parts);
-  const std::size_t n = std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S UTC", &parts);
-  return {text.data(), n};
 }
 
 std::string name_text(const X509_NAME* name) {

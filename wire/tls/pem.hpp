@@ -23,8 +23,6 @@ namespace quorumd::tls {
 [[nodiscard]] std::string read_revocation_lists(const std::string& path, std::vector<crl_ptr>& into);
 
 [[nodiscard]] std::chrono::system_clock::time_point time_of(const ASN1_TIME* t);
-/// `2027-01-31 12:00:00 UTC`
-[[nodiscard]] std::string time_text(std::chrono::system_clock::time_point t);
 [[nodiscard]] std::string name_text(const X509_NAME* name);
 
 } // namespace quorumd::tls

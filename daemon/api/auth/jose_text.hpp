@@ -1,6 +1,7 @@
 #pragma once
 
-#include <absl/strings/escaping.h>
+#include "consensus/types/base64.hpp"
+
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
 
@@ -12,8 +13,7 @@ namespace quorumd::api {
 
 /// Empty if the text is not base64url.
 inline std::string from_base64url(std::string_view text) {
-  std::string bytes;
-  return absl::WebSafeBase64Unescape({text.data(), text.size()}, &bytes) ? bytes : std::string();
+  return from_base64(text, base64_form::url).value_or("");
 }
 
 /// Empty if the member is absent, or is no text.

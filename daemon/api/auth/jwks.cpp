@@ -54,8 +54,6 @@ tls::loaded<jwks> jwks::load(const std::string& path) {
 }
 
 tls::loaded<jwks> jwks::parse(std::string_view json, const std::string& path) {
-  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-  if (json.starts_with(byte_order_mark)) json.remove_prefix(byte_order_mark.size());
   boost::json::error_code wrong;
   const boost::json::value whole = boost::json::parse(json, wrong);
   if (wrong) return tls::refusal(path + ": this is not JSON in UTF-8: " + wrong.message());

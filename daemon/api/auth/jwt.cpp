@@ -1,11 +1,11 @@
 #include "daemon/api/auth/jwt.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "consensus/types/invariant.hpp"
 #include "daemon/api/auth/jose_text.hpp"
 #include "daemon/protocol/keyspaces.hpp"
 #include "wire/tls/signature.hpp"
 
-#include <absl/strings/escaping.h>
 #include <boost/json.hpp>
 
 #include <algorithm>
@@ -17,10 +17,6 @@ namespace {
 constexpr const char* log_in_claim = "quorumd_login";
 /// The issuer's clock may be so far ahead. Otherwise a new token would be refused for a moment.
 constexpr std::int64_t clock_lead_s = 5;
-
-std::string to_base64url(std::string_view bytes) {
-  return absl::WebSafeBase64Escape({bytes.data(), bytes.size()});
-}
 
 /// Empty if the text is not an object.
 boost::json::object object_in(std::string_view json) {
@@ -123,8 +119,9 @@ std::string jwt_keys::sign(const jwt_claims& c) const {
   if (c.begins != 0) claims["nbf"] = c.begins;
   if (!c.keyspace.empty()) claims["keyspace"] = c.keyspace;
   if (!c.log_in.empty()) claims[log_in_claim] = c.log_in;
-  const std::string text = to_base64url(serialize(header)) + "." + to_base64url(serialize(claims));
-  return text + "." + to_base64url(keys_.front().maths.sign(text));
+  const std::string text =
+      to_base64(serialize(header), base64_form::url) + "." + to_base64(serialize(claims), base64_form::url);
+  return text + "." + to_base64(keys_.front().maths.sign(text), base64_form::url);
 }
 
 std::optional<jwt_claims> jwt_keys::verify(std::string_view token, std::string_view keyspace) const {

@@ -2,6 +2,7 @@
 
 #include "consensus/types/hex.hpp"
 #include "consensus/types/invariant.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/api/auth/jwt.hpp"
 #include "daemon/api/auth/tokens.hpp"
 
@@ -12,7 +13,6 @@
 #include <openssl/rand.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -69,11 +69,10 @@ std::optional<scrypt_hash> parse(std::string_view text) {
   const std::size_t second = first == std::string_view::npos ? first : text.find('$', first + 1);
   if (second == std::string_view::npos) return std::nullopt;
   scrypt_hash h;
-  const auto [end, wrong] = std::from_chars(text.data(), text.data() + first, h.log_cost);
+  h.log_cost = parse_number<unsigned>(text.substr(0, first)).value_or(0);
   const auto salt = bytes_of_hex(text.substr(first + 1, second - first - 1));
   const auto key = bytes_of_hex(text.substr(second + 1));
-  const bool sound = wrong == std::errc() && end == text.data() + first && h.log_cost >= 1 &&
-                     h.log_cost <= log_cost_max && salt && key && key->size() == key_bytes;
+  const bool sound = h.log_cost >= 1 && h.log_cost <= log_cost_max && salt && key && key->size() == key_bytes;
   if (!sound) return std::nullopt;
   h.salt = *salt;
   h.key = *key;

@@ -1,13 +1,13 @@
 #include "daemon/api/auth/tokens.hpp"
 
+#include "consensus/types/base64.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/api/auth/jwt.hpp"
 
-#include <absl/strings/escaping.h>
 #include <openssl/evp.h>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <ctime>
 #include <memory>
 
@@ -20,9 +20,8 @@ constexpr std::size_t digest_bytes = 15;
 /// Splits `TEXT.INDEX`. The index is 0 if there is none.
 std::pair<std::string_view, log_index> split_token(std::string_view text) {
   const std::size_t dot = text.rfind('.');
-  std::uint64_t at = 0;
-  if (dot != std::string_view::npos) std::from_chars(text.data() + dot + 1, text.data() + text.size(), at);
-  return {text.substr(0, dot), log_index(at)};
+  if (dot == std::string_view::npos) return {text, log_index(0)};
+  return {text.substr(0, dot), log_index(parse_number(text.substr(dot + 1)).value_or(0))};
 }
 
 } // namespace
@@ -41,7 +40,7 @@ std::string token_text(const node::password_hasher::grant& g, const jwt_keys* si
   return signer->sign({.user = g.user,
                        .expires = std::time(nullptr) + g.lifetime / std::chrono::seconds(1),
                        .auth_revision = g.auth_revision,
-                       .log_in = absl::WebSafeBase64Escape(g.secret.digest) + place});
+                       .log_in = to_base64(g.secret.digest, base64_form::url) + place});
 }
 
 node::credentials_ref token_reader::make(kv::caller::kind how, std::string name, log_index at,
@@ -108,10 +107,10 @@ void token_reader::read_jwt(std::string_view text) {
   expires_ = claims->expires;
   revision_ = keys->checks_revision() ? claims->auth_revision.value_or(UINT64_MAX) : UINT64_MAX;
   const auto [encoded, at] = split_token(claims->log_in);
-  std::string digest;
+  std::string digest = from_base64(encoded, base64_form::url).value_or("");
   if (claims->log_in.empty())
     last_ = make(kv::caller::kind::user, claims->user, {}, text);
-  else if (absl::WebSafeBase64Unescape({encoded.data(), encoded.size()}, &digest) && digest.size() == digest_bytes)
+  else if (digest.size() == digest_bytes)
     last_ = make(kv::caller::kind::token, std::move(digest), at, text);
 }
 

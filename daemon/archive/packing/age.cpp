@@ -1,5 +1,6 @@
 #include "daemon/archive/packing/age.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "consensus/types/invariant.hpp"
 #include "daemon/archive/packing/age_text.hpp"
 
@@ -73,7 +74,7 @@ std::optional<std::string> wrapping_key(const unsigned char* secret, const unsig
 }
 
 std::string header_mac(const std::string& file_key, std::string_view header) {
-  return unpadded_base64(hmac_sha256(hkdf(file_key, "", "header"), header));
+  return to_base64(hmac_sha256(hkdf(file_key, "", "header"), header), base64_form::unpadded);
 }
 
 failure damaged_header() {
@@ -88,7 +89,8 @@ result<std::string> unwrap(const std::vector<age_stanza>& stanzas, const age_key
   if (identities.empty()) return misused("it is encrypted. Name the file of its secret key with --identity");
   for (const age_stanza& s : stanzas) {
     if (s.arguments.front() != key_type) continue;
-    const auto share = s.arguments.size() == 2 ? from_unpadded_base64(s.arguments.back()) : std::nullopt;
+    const auto share =
+        s.arguments.size() == 2 ? from_canonical_base64(s.arguments.back(), base64_form::unpadded) : std::nullopt;
     if (!share || share->size() != crypto_scalarmult_BYTES || s.body.size() != file_key_bytes + tag_bytes)
       return damaged_header();
     for (const age_key& secret : identities) {
@@ -120,8 +122,8 @@ age_encryptor::age_encryptor(const age_keys& recipients, std::string& out)
     const std::string share = public_of(raw(secret));
     const auto key = wrapping_key(raw(secret), to.data(), share + std::string(to.begin(), to.end()));
     QUORUMD_INVARIANT(key.has_value(), "recipients are checked when they are read");
-    header += "-> " + std::string(key_type) + ' ' + unpadded_base64(share) + '\n' +
-              unpadded_base64(sealed(*key, file_key)) + '\n';
+    header += "-> " + std::string(key_type) + ' ' + to_base64(share, base64_form::unpadded) + '\n' +
+              to_base64(sealed(*key, file_key), base64_form::unpadded) + '\n';
   }
   header += "---";
   const std::string salt = random_bytes(salt_bytes);

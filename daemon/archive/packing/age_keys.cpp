@@ -4,7 +4,6 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_split.h>
-#include <absl/strings/strip.h>
 #include <cstdint>
 #include <optional>
 #include <sodium.h>
@@ -71,7 +70,7 @@ result<> read_key_file(const std::string& path, std::string_view prefix, const s
   if (!text) return misused(path + ": " + text.error().message() + ". Expected a file with " + wanted);
   const std::size_t before = into.size();
   for (const auto whole : absl::StrSplit(*text, '\n')) {
-    const std::string line(absl::StripAsciiWhitespace(absl::StripPrefix(whole, "\xef\xbb\xbf")));
+    const std::string line(absl::StripAsciiWhitespace(whole));
     if (line.empty() || line.front() == '#') continue;
     const auto key = decode_key(line, prefix);
     if (!key) return misused(path + " has a line that is not " + wanted);

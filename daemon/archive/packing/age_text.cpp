@@ -1,7 +1,8 @@
 #include "daemon/archive/packing/age_text.hpp"
 
+#include "consensus/types/base64.hpp"
+
 #include <algorithm>
-#include <sodium.h>
 #include <utility>
 
 namespace quorumd::archive {
@@ -12,17 +13,6 @@ constexpr std::size_t line_columns = 64;
 constexpr std::string_view armor_begin = "-----BEGIN AGE ENCRYPTED FILE-----";
 constexpr std::string_view armor_end = "-----END AGE ENCRYPTED FILE-----";
 constexpr std::string_view white_space = " \t\r\n";
-
-/// libsodium refuses stray bits and wrong padding.
-std::optional<std::string> decode_base64(std::string_view text, int variant) {
-  std::string out(text.size(), '\0');
-  std::size_t size = 0;
-  if (sodium_base642bin(reinterpret_cast<unsigned char*>(out.data()), out.size(), text.data(), text.size(), nullptr,
-                        &size, nullptr, variant) != 0)
-    return std::nullopt;
-  out.resize(size);
-  return out;
-}
 
 /// Removes the text up to the separator, or all of it.
 std::string_view take_until(char separator, std::string_view& text) {
@@ -44,7 +34,7 @@ std::optional<age_stanza> take_stanza(std::string_view& lines) {
     if (lines.empty()) return std::nullopt;
     const std::string_view line = take_until('\n', lines);
     columns = line.size();
-    const std::optional<std::string> bytes = from_unpadded_base64(line);
+    const std::optional<std::string> bytes = from_canonical_base64(line, base64_form::unpadded);
     if (!bytes || columns > line_columns) return std::nullopt;
     stanza.body += *bytes;
   }
@@ -56,18 +46,6 @@ failure damaged_armor() {
 }
 
 } // namespace
-
-std::string unpadded_base64(std::string_view bytes) {
-  std::string text(sodium_base64_encoded_len(bytes.size(), sodium_base64_VARIANT_ORIGINAL_NO_PADDING), '\0');
-  sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
-                    sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
-  text.pop_back(); // the terminator
-  return text;
-}
-
-std::optional<std::string> from_unpadded_base64(std::string_view text) {
-  return decode_base64(text, sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
-}
 
 std::optional<std::vector<age_stanza>> parse_stanzas(std::string_view lines) {
   std::vector<age_stanza> all;
@@ -115,7 +93,7 @@ result<> armor_decoder::take_line(std::string& out) {
     at_ = place::after;
     return {};
   }
-  const std::optional<std::string> bytes = decode_base64(line, sodium_base64_VARIANT_ORIGINAL);
+  const std::optional<std::string> bytes = from_canonical_base64(line);
   if (at_ != place::within || !bytes || line.empty() || line.size() > line_columns) return damaged_armor();
   if (bytes->size() != line_columns / 4 * 3) at_ = place::after_short_line;
   out += *bytes;

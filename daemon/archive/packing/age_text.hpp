@@ -12,10 +12,6 @@ namespace quorumd::archive {
 
 inline constexpr std::string_view age_magic = "age-encryption.org/v1\n";
 
-[[nodiscard]] std::string unpadded_base64(std::string_view bytes);
-/// Nothing unless the text is canonical.
-[[nodiscard]] std::optional<std::string> from_unpadded_base64(std::string_view text);
-
 /// The file's key, wrapped for one recipient.
 struct age_stanza {
   std::vector<std::string> arguments; ///< the first one is the recipient's type

@@ -54,7 +54,7 @@ aws_settings aws_settings::read() {
 
 void aws_settings::add_profile(const std::string& text, const std::string& name) {
   for (bool is_chosen = false; const auto whole : absl::StrSplit(text, '\n')) {
-    const std::string line(absl::StripAsciiWhitespace(absl::StripPrefix(whole, "\xef\xbb\xbf")));
+    const std::string line(absl::StripAsciiWhitespace(whole));
     if (line.starts_with('[')) is_chosen = profile_of_section(line) == name;
     has_profile |= is_chosen;
     const std::size_t at = line.find('=');

@@ -1,6 +1,6 @@
 #include "daemon/archive/stores/proxy_network.hpp"
 
-#include <absl/strings/escaping.h>
+#include "consensus/types/base64.hpp"
 
 namespace quorumd::archive {
 
@@ -32,7 +32,7 @@ std::optional<unsigned> tunnel_status_of(const boost::system::error_code& why) {
 http_headers proxy_network::proxy_headers() const {
   if (proxy_.user_info.empty()) return {};
   const bool has_password = proxy_.user_info.contains(':');
-  return {{"proxy-authorization", "Basic " + absl::Base64Escape(proxy_.user_info + (has_password ? "" : ":"))}};
+  return {{"proxy-authorization", "Basic " + to_base64(proxy_.user_info + (has_password ? "" : ":"))}};
 }
 
 coro::task<boost::system::result<std::unique_ptr<coro::stream>>>

@@ -1,7 +1,8 @@
 #include "daemon/archive/stores/retry_schedule.hpp"
 
+#include "consensus/types/number.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace quorumd::archive {
@@ -61,8 +62,7 @@ std::optional<coro::duration> retry_schedule::pause_after(s3_fault fault, std::s
   const coro::duration first = fault == s3_fault::throttled ? 500ms : 100ms;
   const coro::duration half = std::min(first * (1 << std::min(failures_ - 1, 10)), backoff_max) / 2;
   const coro::duration backoff = half + half * static_cast<int>(random % 1001) / 1000;
-  std::uint32_t asked_s = 0; // stays 0 if the header has a date
-  std::from_chars(retry_after.data(), retry_after.data() + retry_after.size(), asked_s);
+  const std::uint32_t asked_s = parse_number<std::uint32_t>(retry_after).value_or(0); // the header may have a date
   return std::max(backoff, std::min<coro::duration>(std::chrono::seconds(asked_s), left));
 }
 

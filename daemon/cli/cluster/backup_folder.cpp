@@ -1,5 +1,6 @@
 #include "daemon/cli/cluster/backup_folder.hpp"
 
+#include "coro/utc.hpp"
 #include "daemon/node/state/snapshots/backup_origin.hpp"
 
 #include <algorithm>
@@ -7,8 +8,8 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
-#include <ctime>
 #include <fcntl.h>
+#include <format>
 #include <sys/file.h>
 #include <thread>
 #include <unistd.h>
@@ -22,12 +23,7 @@ constexpr std::string_view date_form = "-00000000T000000Z.snap"; // 0 stands for
 } // namespace
 
 std::string dated_backups::name(std::chrono::sys_seconds at) const {
-  const std::time_t seconds = at.time_since_epoch().count();
-  std::tm utc{};
-  ::gmtime_r(&seconds, &utc);
-  std::array<char, 32> date{};
-  const std::size_t size = std::strftime(date.data(), date.size(), "-%Y%m%dT%H%M%SZ.snap", &utc);
-  return cluster_ + std::string(date.data(), size);
+  return std::format("{}-{}.snap", cluster_, coro::utc_text(at, coro::time_form::compact));
 }
 
 bool dated_backups::is_one(std::string_view name) const {

@@ -2,13 +2,13 @@
 
 #include "config/address.hpp"
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/cli/framework/grammar/args.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/protocol/timetable.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <format>
 #include <optional>
@@ -101,12 +101,11 @@ result<void> check_options(const invocation& in, std::string_view action, bool c
 result<std::optional<std::uint8_t>> read_priority(const invocation& in, member_action a) {
   if (!in.has("priority")) return std::optional<std::uint8_t>();
   const std::string text = in.text("priority");
-  unsigned value = 0;
-  const auto [end, wrong] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (wrong != std::errc() || end != text.data() + text.size() || value > client::priority_most)
+  const auto value = parse_number<std::uint8_t>(text);
+  if (!value || *value > client::priority_most)
     return mistake(a, "--priority: expected a number from 0 to " + std::to_string(client::priority_most) + " and got " +
                           shown(text));
-  return std::optional(static_cast<std::uint8_t>(value));
+  return value;
 }
 
 /// The rules of all options together; empty if there are none.

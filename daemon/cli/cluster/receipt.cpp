@@ -1,39 +1,26 @@
-#include "config/utf8.hpp"
 #include "consensus/types/hex.hpp"
+#include "coro/text_file.hpp"
+#include "coro/utc.hpp"
 #include "daemon/cli/cluster/statement_text.hpp"
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/receipt/verify.hpp"
 
-#include <absl/time/time.h>
-
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <cstdint>
-#include <cstdio>
-#include <memory>
+#include <format>
 #include <string>
-#include <system_error>
 
 namespace quorumd::cli {
 namespace {
 
-/// Stops at a size that the verification refuses.
 result<std::string> read_receipt(const std::string& path) {
-  const auto close = [](std::FILE* f) { (void)std::fclose(f); };
-  const std::unique_ptr<std::FILE, decltype(close)> file(path == "-" ? stdin : std::fopen(path.c_str(), "rbe"), close);
-  std::string text;
-  for (std::array<char, 65536> piece{}; file && std::ferror(file.get()) == 0;) {
-    if (std::feof(file.get()) != 0 || text.size() > 2 * receipt::document_bytes_max) return config::to_utf8(text);
-    text.append(piece.data(), std::fread(piece.data(), 1, piece.size(), file.get()));
-  }
-  return error(config::exit_code::unavailable,
-               "cannot read " + shown(path) + ": " + std::generic_category().message(errno));
-}
-
-std::string signing_time(const receipt::signer& s) {
-  const auto ms = static_cast<std::int64_t>(std::min<std::uint64_t>(s.unix_ms, INT64_MAX));
-  return absl::FormatTime("%F %H:%M:%E3S UTC", absl::FromUnixMillis(ms), absl::UTCTimeZone());
+  constexpr std::size_t bytes_max = 2 * receipt::document_bytes_max; // in UTF-16
+  auto text = path == "-" ? coro::read_standard_input(bytes_max) : coro::read_text_file(path, bytes_max);
+  if (text) return *std::move(text);
+  const boost::system::error_code why = text.error();
+  if (why == boost::system::errc::file_too_large || why.category() == coro::text_category())
+    return error(config::exit_code::absent, std::format("{} is not a valid receipt: {}", shown(path), why.message()));
+  return error(config::exit_code::unavailable, std::format("cannot read {}: {}", shown(path), why.message()));
 }
 
 std::uint64_t signed_weight(const receipt::proof& p) {
@@ -47,7 +34,8 @@ std::string proof_text(const receipt::proof& p) {
                     std::to_string(p.total_weight) + " have signed this\n";
   out += "cluster: " + p.charter.name + ", charter " + std::to_string(p.charter.serial) + " (" +
          hex_of_bytes(p.charter_hash) + ")\n";
-  for (const receipt::signer& s : p.signers) out += "signed:  by " + s.name + " at " + signing_time(s) + "\n";
+  for (const receipt::signer& s : p.signers)
+    out += "signed:  by " + s.name + " at " + coro::utc_text(s.unix_ms, coro::time_form::readable_ms) + "\n";
   out += "asked:   at " + escaped_text(p.origin) + ", with the nonce " + in_quotes(p.nonce) + "\n";
   return out + "state:   epoch " + std::to_string(p.epoch) + ", revision " + std::to_string(p.revision) + "\n";
 }

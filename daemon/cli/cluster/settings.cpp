@@ -1,4 +1,5 @@
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/framework/command.hpp"
 
@@ -30,7 +31,7 @@ constexpr std::array settings_known{
 
 std::optional<std::uint64_t> parse(unit of, std::string_view text) {
   if (of == unit::bytes) return config::parse_size(text);
-  if (of == unit::count) return config::parse_count(text);
+  if (of == unit::count) return parse_number(text);
   const auto time = config::parse_duration(text);
   return time ? std::optional(static_cast<std::uint64_t>(time->count())) : std::nullopt;
 }

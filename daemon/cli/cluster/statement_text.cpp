@@ -1,5 +1,6 @@
 #include "daemon/cli/cluster/statement_text.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <absl/strings/str_replace.h>
@@ -19,7 +20,7 @@ using boost::json::value;
 
 std::string quoted_bytes(const object& o, std::string_view name) {
   const value* const v = o.if_contains(name);
-  return in_quotes(v != nullptr ? decode_base64(v->as_string()).value() : "");
+  return in_quotes(v != nullptr ? from_canonical_base64(v->as_string()).value() : "");
 }
 
 std::string number_in(const object& o, std::string_view name) {

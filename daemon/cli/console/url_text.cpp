@@ -2,6 +2,7 @@
 
 #include "config/values.hpp"
 #include "consensus/types/hex.hpp"
+#include "consensus/types/number.hpp"
 #include "wire/http1/target.hpp"
 
 namespace quorumd::cli {
@@ -44,7 +45,7 @@ std::optional<std::string> url_query::text(std::string_view name) const {
 
 std::optional<std::uint64_t> url_query::number(std::string_view name) const {
   const auto digits = text(name);
-  return digits ? config::parse_count(*digits) : std::nullopt;
+  return digits ? parse_number(*digits) : std::nullopt;
 }
 
 } // namespace quorumd::cli

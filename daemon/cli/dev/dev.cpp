@@ -1,4 +1,5 @@
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/cli/dev/dev_cluster.hpp"
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/end_signals.hpp"
@@ -42,7 +43,7 @@ result<dev_options> dev_options_of(const invocation& in) {
   dev_options o{.members = in.count("members", 1), .set = in.all("set"), .skips_syncs = in.has("no-sync")};
   if (o.members > config::members_max) return usage("dev: --members expects at most " + grouped(config::members_max));
   for (const std::string& port : in.all("port")) {
-    const std::uint64_t number = config::parse_count(port).value_or(0);
+    const std::uint64_t number = parse_number(port).value_or(0);
     if (number > UINT16_MAX) return usage("dev: --port expects 1 to 65535 and got " + shown(port));
     if (std::ranges::contains(o.client_ports, number)) return usage("dev: --port " + port + " is given twice");
     o.client_ports.push_back(static_cast<std::uint16_t>(number));

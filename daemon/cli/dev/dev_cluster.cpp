@@ -10,11 +10,11 @@
 #include "daemon/cli/framework/terminal/end_signals.hpp"
 #include "daemon/cli/framework/terminal/terminal.hpp"
 
-#include <fmt/format.h>
 #include <sys/wait.h>
 
 #include <algorithm>
 #include <csignal>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -27,9 +27,9 @@ constexpr std::chrono::seconds dev_restart_delay{2};
 
 std::string end_of_member(const member_process& m, int status) {
   const std::string& name = m.settings().node.name;
-  if (WIFSIGNALED(status)) return fmt::format("{} was killed by signal {}", name, WTERMSIG(status));
+  if (WIFSIGNALED(status)) return std::format("{} was killed by signal {}", name, WTERMSIG(status));
   if (WEXITSTATUS(status) == config::exit_code::ok) return name + " has stopped";
-  return fmt::format("{} exited with {}: {}", name, WEXITSTATUS(status), m.last_words());
+  return std::format("{} exited with {}: {}", name, WEXITSTATUS(status), m.last_words());
 }
 
 /// The size that the user has set for this key. The configuration reports a wrong one.
@@ -68,7 +68,7 @@ coro::task<int> await_members(coro::loop* l, std::deque<member_process>* members
       *failed = obstacle_to_start(*members);
       if (!*failed && l->now() >= until)
         *failed = error(config::exit_code::unavailable,
-                        fmt::format("{} did not serve within {} s: {}", m.settings().node.name, dev_start_limit.count(),
+                        std::format("{} did not serve within {} s: {}", m.settings().node.name, dev_start_limit.count(),
                                     m.last_words()));
       co_await l->timers().sleep_for(pause);
     }
@@ -104,7 +104,7 @@ result<void> dev_cluster::reserve_ports() {
     auto reserved = is_named ? daemon::port_reservation::of(options_.client_ports[i]) : daemon::port_reservation::any();
     if (!reserved)
       return error(config::exit_code::configuration,
-                   (is_named ? fmt::format("--port {}: ", options_.client_ports[i]) : "cannot get a free port: ") +
+                   (is_named ? std::format("--port {}: ", options_.client_ports[i]) : "cannot get a free port: ") +
                        reserved.error().message());
     ports_.push_back(std::move(*reserved));
   }
@@ -112,8 +112,8 @@ result<void> dev_cluster::reserve_ports() {
 }
 
 result<config::settings> dev_cluster::settings_for(std::size_t member) const {
-  const auto name_of = [](std::size_t i) { return fmt::format("n{}", i + 1); };
-  const auto address = [this](std::size_t i) { return fmt::format("127.0.0.1:{}", ports_.at(i).port()); };
+  const auto name_of = [](std::size_t i) { return std::format("n{}", i + 1); };
+  const auto address = [this](std::size_t i) { return std::format("127.0.0.1:{}", ports_.at(i).port()); };
   // The smallest log that takes the largest request.
   const std::uint64_t request =
       size_set_in(options_.set, "limits.request_bytes_max", config::limits_settings().request_bytes_max);
@@ -144,7 +144,7 @@ bool dev_cluster::supervise() {
       const bool restarts = WIFSIGNALED(*status);
       if (restarts) restarts_due_[&m] = now + dev_restart_delay;
       remark(end_of_member(m, *status) +
-             (restarts ? fmt::format(". It starts again in {} s", dev_restart_delay.count()) : ""));
+             (restarts ? std::format(". It starts again in {} s", dev_restart_delay.count()) : ""));
     }
     if (const auto due = restarts_due_.find(&m); due != restarts_due_.end() && now >= due->second) {
       restarts_due_.erase(due);

@@ -1,4 +1,5 @@
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/cli/framework/command.hpp"
 
 namespace quorumd::cli {
@@ -17,7 +18,7 @@ coro::task<int> compact(command_context* s, revision at) {
 }
 
 int run_compact(const invocation& in) {
-  const auto at = config::parse_count(in.argument(0));
+  const auto at = parse_number(in.argument(0));
   if (!at || *at == 0)
     return complain(usage("compact: expected a revision, a number from 1, and got " + shown(in.argument(0))));
   return run_client(in, [&](command_context& s) { return compact(&s, revision(*at)); });

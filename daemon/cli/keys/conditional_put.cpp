@@ -4,8 +4,7 @@
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/client/context.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -48,8 +47,8 @@ std::string unmet_condition(std::string_view key, revision expected, revision fo
   const std::string fact =
       !found      ? "does not exist"
       : !expected ? "exists already"
-                  : fmt::format("was last changed at revision {}, not {}", found.value(), expected.value());
-  return fmt::format("the key {} {}. Nothing was changed", shown(key), fact);
+                  : std::format("was last changed at revision {}, not {}", found.value(), expected.value());
+  return std::format("the key {} {}. Nothing was changed", shown(key), fact);
 }
 
 } // namespace quorumd::cli

@@ -57,7 +57,7 @@ std::vector<std::string> draft::editor() const {
 }
 
 result<std::string> draft::read() const {
-  auto text = coro::read_text_file(file_, kv::widest_limits.bytes);
+  auto text = coro::read_file_bytes(file_, kv::widest_limits.bytes);
   if (!text) return usage("the edited file cannot be read: " + text.error().message());
   if (original_.ends_with('\n') || !text->ends_with('\n')) return std::move(*text);
   if (*text == original_ + '\n') return original_;

@@ -268,39 +268,40 @@ int run_import(const invocation& in) {
 } // namespace
 
 command_spec import_command() {
-  return {.name = "import",
-          .summary = "put every line of a file",
-          .arguments = {{"FILE"}},
-          .options = {{"format", "lines|jsonl|csv|json", option_kind::choice,
-                       "key<TAB>value, JSON lines, a spreadsheet, or a dump"},
-                      {"title", "", option_kind::flag, "leave out the first line, which names the columns"},
-                      {"spaces", "keep|trim", option_kind::choice, "csv: keep or trim the spaces around a field"}},
-          .details =
-              "FILE '-' is standard input. 'export' writes the first two formats.\n"
-              "  lines  key<TAB>value, with the escapes \\t \\n \\\\ \\xHH\n"
-              "  jsonl  {\"key\": …, \"value\": …} in each line, or key_base64 and value_base64\n"
-              "  csv    two columns of a spreadsheet, separated by comma, semicolon or tab\n"
-              "  json   the output of 'etcdctl get -w json', 'consul kv export' or 'quorumd get -w json'. It needs\n"
-              "         no --format. Entries that name a lease are left out, with a note\n"
-              "Without --format, a file named *.csv, *.jsonl or *.ndjson has that format, unless its first line has\n"
-              "a tab. In csv, the titles 'key' and 'value' need no --title.\n"
-              "\n"
-              "In csv, the title or else the first pair decides about spaces outside quotes: after 'key, value'\n"
-              "they are trimmed, and after 'key,value' they are kept. A note says so.\n"
-              "\n"
-              "Files may have CR LF or CR line ends, blank lines, empty columns at the end, a byte order mark, or the\n"
-              "encoding UTF-16. The members of JSON may have any order; a large dump may then need space in TMPDIR.\n"
-              "\n"
-              "If the leader changes or an endpoint is silent, the import repeats the puts without an answer. Each\n"
-              "takes effect once. A note says how many were repeated. Lines for the same key keep their order.\n"
-              "\n"
-              "The import stops at a line that it cannot read, with exit code 64 and the line's number. All lines\n"
-              "before it are stored, and none after it. It fails with exit code 2 if a put fails, or if nothing is\n"
-              "acknowledged for --timeout. The last line printed is the number of acknowledged puts.",
-          .examples = {"quorumd import words.tsv", "quorumd export | quorumd import - --endpoint 10.0.0.9:2379",
-                       "quorumd import settings.csv --title"},
-          .run = run_import,
-          .bulk = true};
+  return {
+      .name = "import",
+      .summary = "put every line of a file",
+      .arguments = {{"FILE"}},
+      .options = {{"format", "lines|jsonl|csv|json", option_kind::choice,
+                   "key<TAB>value, JSON lines, a spreadsheet, or a dump"},
+                  {"title", "", option_kind::flag, "leave out the first line, which names the columns"},
+                  {"spaces", "keep|trim", option_kind::choice, "csv: keep or trim the spaces around a field"}},
+      .details =
+          "FILE '-' is standard input. 'export' writes the first two formats.\n"
+          "  lines  key<TAB>value, with the escapes \\t \\n \\\\ \\xHH\n"
+          "  jsonl  {\"key\": …, \"value\": …} in each line, or key_base64 and value_base64\n"
+          "  csv    two columns of a spreadsheet, separated by comma, semicolon or tab\n"
+          "  json   the output of 'etcdctl get -w json', 'consul kv export' or 'quorumd get -w json'. It needs\n"
+          "         no --format. Entries that name a lease are left out, with a note\n"
+          "Without --format, a file named *.csv, *.jsonl or *.ndjson has that format, unless its first line has\n"
+          "a tab. In csv, the titles 'key' and 'value' need no --title.\n"
+          "\n"
+          "In csv, the title or else the first pair decides about spaces outside quotes: after 'key, value'\n"
+          "they are trimmed, and after 'key,value' they are kept. A note says so.\n"
+          "\n"
+          "Files may have CR LF or CR line ends, blank lines, empty columns at the end, and a byte order mark,\n"
+          "which UTF-16 needs. The members of JSON may have any order; a large dump may then need space in TMPDIR.\n"
+          "\n"
+          "If the leader changes or an endpoint is silent, the import repeats the puts without an answer. Each\n"
+          "takes effect once. A note says how many were repeated. Lines for the same key keep their order.\n"
+          "\n"
+          "The import stops at a line that it cannot read, with exit code 64 and the line's number. All lines\n"
+          "before it are stored, and none after it. It fails with exit code 2 if a put fails, or if nothing is\n"
+          "acknowledged for --timeout. The last line printed is the number of acknowledged puts.",
+      .examples = {"quorumd import words.tsv", "quorumd export | quorumd import - --endpoint 10.0.0.9:2379",
+                   "quorumd import settings.csv --title"},
+      .run = run_import,
+      .bulk = true};
 }
 
 } // namespace quorumd::cli

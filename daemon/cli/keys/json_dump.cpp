@@ -1,5 +1,6 @@
 #include "daemon/cli/keys/json_dump.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <absl/strings/ascii.h>
@@ -80,7 +81,7 @@ class dump_entries {
     const auto found = fields.find(fields.contains(name) ? name : name + "_base64");
     if (found == fields.end()) return usage("the member \"" + name + "\" is missing");
     if (!is_base64 && found->first == name) return found->second;
-    auto bytes = decode_base64(found->second);
+    auto bytes = from_canonical_base64(found->second);
     if (!bytes) return usage("the " + name + " " + shown(found->second) + " is not base64");
     return std::move(*bytes);
   }

@@ -1,11 +1,11 @@
 #include "config/values.hpp"
 #include "consensus/types/hex.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/keys/lease_name.hpp"
 #include "daemon/client/lease_life.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -127,9 +127,7 @@ coro::task<int> keep_alive(command_context* s, lease_id id, bool once) {
 
 /// A number of seconds, or a duration such as 90s. Rounds up.
 std::optional<std::int64_t> seconds_in(const std::string& text) {
-  std::int64_t n = 0;
-  const auto [end, wrong] = std::from_chars(text.data(), text.data() + text.size(), n);
-  if (wrong == std::errc() && end == text.data() + text.size()) return n;
+  if (const auto n = parse_number<std::int64_t>(text)) return n;
   const auto d = config::parse_duration(text);
   if (!d) return std::nullopt;
   return (d->count() + 999) / 1000;

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
-#include <fmt/format.h>
+#include <format>
 #include <optional>
 #include <string>
 #include <utility>
@@ -34,7 +34,7 @@ struct claim_wanted {
 
 std::string held_text(const std::string& name, const std::optional<client::claim_holder>& by) {
   if (!by) return shown(name) + " is held";
-  return fmt::format("{} is held by {}{}", shown(name), escaped_text(by->value.empty() ? by->key : by->value),
+  return std::format("{} is held by {}{}", shown(name), escaped_text(by->value.empty() ? by->key : by->value),
                      by->has_lease ? "" : " (the key " + shown(by->key) + " has no lease, so it never expires)");
 }
 
@@ -54,7 +54,7 @@ int complain_of_claim(const client::claim_failure& f, const std::string& name) {
   case held:
     return complain(error(not_yet, held_text(name, f.holder)));
   case time_is_over:
-    return complain(error(not_yet, fmt::format("the time to wait for {} is over: {}", shown(name), f.call.message())));
+    return complain(error(not_yet, std::format("the time to wait for {} is over: {}", shown(name), f.call.message())));
   case call_failed:
     break;
   }

@@ -7,6 +7,7 @@
 #include <absl/strings/match.h>
 
 #include <algorithm>
+#include <format>
 #include <ranges>
 #include <utility>
 
@@ -141,7 +142,7 @@ void pair_lines::feed(std::string_view piece) {
 
 void pair_lines::finish() {
   text_.finish(buffer_);
-  finished_ = true;
+  finished_ = !text_.error(); // the error may have cut off the last line
 }
 
 /// A CR in a line that is one pair is data. If the line ends are mixed, LF counts, and parse_pair() refuses the line.
@@ -296,6 +297,12 @@ result<std::optional<key_value>> pair_lines::next_entry() {
 }
 
 result<std::optional<key_value>> pair_lines::next() {
+  auto pair = next_in_buffer();
+  if (pair && !*pair && text_.error()) return usage(std::format("this is not text: {}", text_.error().message()));
+  return pair;
+}
+
+result<std::optional<key_value>> pair_lines::next_in_buffer() {
   if (format_ == pair_format::json) return next_entry();
   if (format_ == pair_format::csv) return next_row();
   for (;;) {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/utf8.hpp"
+#include "coro/text_file.hpp"
 #include "daemon/cli/framework/terminal/command_error.hpp"
 #include "daemon/cli/keys/csv_records.hpp"
 #include "daemon/cli/keys/json_dump.hpp"
@@ -74,6 +74,7 @@ class pair_lines {
   }
 
  private:
+  [[nodiscard]] result<std::optional<key_value>> next_in_buffer();
   /// Where the current line ends; npos if its end has not come yet.
   [[nodiscard]] std::size_t find_line_end();
   /// Whether a CR alone ends a line; nothing if more input is needed.
@@ -93,7 +94,7 @@ class pair_lines {
   const pair_format without_tab_;
   const bool notes_spaces_;
   bool title_comes_;
-  config::utf8_converter text_;
+  coro::text_decoder text_;
   csv_records records_;
   std::optional<csv_line_ends> record_ends_; ///< until it has decided
   json_dump dump_;

@@ -1,15 +1,16 @@
 #include "daemon/cli/keys/txn_text.hpp"
 
 #include "config/exit_codes.hpp"
-#include "config/utf8.hpp"
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
+#include "coro/text_file.hpp"
 #include "daemon/cli/framework/grammar/args.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <boost/system/result.hpp>
 
 #include <algorithm>
-#include <charconv>
+#include <format>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -128,15 +129,16 @@ constexpr std::size_t line_bytes_max = 4 * kv::widest_limits.bytes + 4096;
 class txn_parser {
  public:
   result<parsed_txn> parse(const text_source& next) {
-    config::utf8_converter converter;
+    coro::text_decoder decoder;
     std::string text; // begins with the line that is not complete yet
     for (bool ended = false; !ended;) {
       const auto piece = next();
       if (piece.has_error()) return piece.error();
       ended = piece->empty();
       const std::size_t searched = text.size();
-      converter.feed(text, *piece);
-      if (ended) converter.finish(text);
+      decoder.feed(text, *piece);
+      if (ended) decoder.finish(text);
+      if (decoder.error()) return usage(std::format("the input is not text: {}", decoder.error().message()));
       if (ended) text += '\n';
       std::size_t begin = 0;
       for (std::size_t end = text.find('\n', searched); end != std::string::npos; end = text.find('\n', begin)) {
@@ -240,10 +242,9 @@ class txn_parser {
       c.value = keep(std::move(*operand));
       return {};
     }
-    const char* const end = operand->data() + operand->size();
-    const auto read = std::from_chars(operand->data(), end, c.number);
-    if (read.ec != std::errc() || read.ptr != end)
-      return misread{column, "expected a number, and got " + shown(*operand)};
+    const auto number = parse_number<decltype(c.number)>(*operand);
+    if (!number) return misread{column, "expected a number, and got " + shown(*operand)};
+    c.number = *number;
     return {};
   }
 
@@ -307,8 +308,8 @@ class txn_parser {
     const std::string name = w.text.substr(0, w.text.find('='));
     if (!get || (name != "--limit" && name != "--rev" && name != "--revision"))
       return w.wrong("unknown option " + shown(w.text));
-    const auto number = name != w.text       ? config::parse_count(w.text.substr(name.size() + 1))
-                        : ++i < words.size() ? config::parse_count(words[i].text)
+    const auto number = name != w.text       ? parse_number(w.text.substr(name.size() + 1))
+                        : ++i < words.size() ? parse_number(words[i].text)
                                              : std::nullopt;
     if (!number) return w.wrong(name + " takes a whole number");
     if (name == "--limit")

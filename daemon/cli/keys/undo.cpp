@@ -2,6 +2,7 @@
 #include "config/values.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/types/hex.hpp"
+#include "consensus/types/number.hpp"
 #include "coro/utc.hpp"
 #include "daemon/cli/framework/access/encryption.hpp"
 #include "daemon/cli/framework/access/node_settings.hpp"
@@ -16,8 +17,9 @@
 #include "daemon/undo/undo_preview.hpp"
 #include "daemon/undo/undo_writer.hpp"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
+
+#include <format>
 
 namespace quorumd::cli {
 
@@ -26,12 +28,12 @@ namespace {
 /// The revision that --to names.
 result<revision> undo_revision(const std::string& text, const kv::history_facts& history, revision current,
                                std::uint64_t now_ms) {
-  const auto number = config::parse_count(text);
+  const auto number = parse_number(text);
   const result<std::uint64_t> then_ms = number ? 0 : parse_past_time(text, now_ms);
   if (!then_ms) return then_ms.error();
   const std::string then = coro::utc_text(*then_ms);
   if (*then_ms > now_ms)
-    return usage(fmt::format("undo: {} is in the future; the cluster's time is {}", then, coro::utc_text(now_ms)));
+    return usage(std::format("undo: {} is in the future; the cluster's time is {}", then, coro::utc_text(now_ms)));
   const client::undo_goal goal =
       number ? client::goal_at_revision(revision(*number), history, current)
              : client::goal_at_time(static_cast<kv::unix_seconds>(*then_ms / 1000), history, current);
@@ -40,10 +42,10 @@ result<revision> undo_revision(const std::string& text, const kv::history_facts&
   case none:
     return goal.at;
   case no_such_revision:
-    return usage(fmt::format("undo: there is no revision {}; the newest is {}", text, current.value()));
+    return usage(std::format("undo: there is no revision {}; the newest is {}", text, current.value()));
   case time_unknown:
     return error(config::exit_code::unavailable,
-                 fmt::format("the cluster does not know its revision at {}, because the members' clocks disagreed, or "
+                 std::format("the cluster does not know its revision at {}, because the members' clocks disagreed, or "
                              "because etcd, HotStuff and earlier versions record no times. Find the mistake with "
                              "'quorumd history KEY', and give --to the revision before it",
                              then));
@@ -52,13 +54,13 @@ result<revision> undo_revision(const std::string& text, const kv::history_facts&
                  "history KEY'");
   case store_was_empty:
     return usage(
-        fmt::format("undo: the store was empty at {}. Choose a later time, or --to 1 to delete the prefix", then));
+        std::format("undo: the store was empty at {}. Choose a later time, or --to 1 to delete the prefix", then));
   case compacted:
     break;
   }
   const std::string when = span_text(history.times.of(history.compacted));
   return error(config::exit_code::unavailable,
-               fmt::format("that state is compacted. The oldest is --to {}{}. For an earlier one, use --from with a "
+               std::format("that state is compacted. The oldest is --to {}{}. For an earlier one, use --from with a "
                            "backup, or with a file of 'quorumd archive restore'",
                            history.compacted.value(), when.empty() ? "" : ", of " + when));
 }
@@ -72,13 +74,13 @@ std::string preview_text(const client::undo_summary& s, const std::string& goal,
     return w.end_array().end_object().line();
   }
   std::string out;
-  for (const auto& [action, key] : s.examples) out += fmt::format("{}\t{}\n", action, escaped_text(key));
+  for (const auto& [action, key] : s.examples) out += std::format("{}\t{}\n", action, escaped_text(key));
   if (const std::uint64_t more = s.steps() + s.leased + s.copies - s.examples.size(); more != 0)
-    out += fmt::format("and {} more; --dry-run lists all\n", grouped(more));
-  out += fmt::format("back to {}: restore {}, revert {}, delete {}\n", goal, counted(s.restores, "deleted key"),
+    out += std::format("and {} more; --dry-run lists all\n", grouped(more));
+  out += std::format("back to {}: restore {}, revert {}, delete {}\n", goal, counted(s.restores, "deleted key"),
                      counted(s.reverts, "changed key"), counted(s.deletes, "new key"));
-  if (s.leased != 0) out += fmt::format("left out: {}\n", counted(s.leased, "leased key"));
-  if (s.copies != 0) out += fmt::format("left out: {} of copies and their checkpoints\n", counted(s.copies, "key"));
+  if (s.leased != 0) out += std::format("left out: {}\n", counted(s.leased, "leased key"));
+  if (s.copies != 0) out += std::format("left out: {} of copies and their checkpoints\n", counted(s.copies, "key"));
   return out;
 }
 
@@ -90,10 +92,10 @@ std::string report_text(client::undo_report r, bool json) {
     return w.number("copies", r.copies).end_object().line();
   }
   std::string out;
-  for (const std::string& key : r.some_newer) out += fmt::format("newer\t{}\n", key);
-  out += fmt::format("wrote {}\n", counted(r.written, "key"));
-  if (r.newer != 0) out += fmt::format("left alone: {} that changed after the preview\n", counted(r.newer, "key"));
-  if (r.copies != 0) out += fmt::format("left out: {} of copies\n", counted(r.copies, "key"));
+  for (const std::string& key : r.some_newer) out += std::format("newer\t{}\n", key);
+  out += std::format("wrote {}\n", counted(r.written, "key"));
+  if (r.newer != 0) out += std::format("left alone: {} that changed after the preview\n", counted(r.newer, "key"));
+  if (r.copies != 0) out += std::format("left out: {} of copies\n", counted(r.copies, "key"));
   return out;
 }
 
@@ -108,7 +110,7 @@ class undo_display final : public client::undo_observer {
     remark("changes since the preview are compacted, so a key that was created and deleted meanwhile may return");
   }
   void too_large(std::string_view key, const client::call_error& e) override {
-    remark(fmt::format("cannot write {}: {}", shown(key), e.message()));
+    remark(std::format("cannot write {}: {}", shown(key), e.message()));
   }
   void clear() { bar_.clear(); }
 
@@ -255,7 +257,7 @@ class undo_dialogue {
     if (const auto* e = std::get_if<storage::error>(&failed)) co_return complain(*e);
 
     const std::string when = span_text((*saved ? (*saved)->times() : past.history->times).of(*goal));
-    const std::string named = fmt::format("revision {}{}", goal->value(), when.empty() ? "" : " of " + when);
+    const std::string named = std::format("revision {}{}", goal->value(), when.empty() ? "" : " of " + when);
     int code = print(preview_text(changes.summary(), named, session_.json));
     if (code != config::exit_code::ok || changes.summary().steps() == 0 || in_.has("dry-run")) co_return code;
     if (code = confirm(); code != config::exit_code::ok) co_return code;

@@ -1,4 +1,5 @@
 #include "config/phrases/plain_line.hpp"
+#include "coro/utc.hpp"
 #include "daemon/cli/framework/access/ca_folder.hpp"
 #include "daemon/cli/framework/command.hpp"
 #include "wire/tls/authority.hpp"
@@ -82,7 +83,8 @@ int run_renew(const invocation& in, const ca_folder& ca) {
   if (!now || !authority)
     return complain(error(config::exit_code::configuration, (now ? authority : now).error().what()));
   const tls::certificate_facts& f = now->front();
-  remark("valid until " + tls::time_text(f.expires) + (f.is_user ? "" : " for " + joined(f.names)) + ". The key stays");
+  remark("valid until " + coro::utc_text(f.expires, coro::time_form::readable) +
+         (f.is_user ? "" : " for " + joined(f.names)) + ". The key stays");
   if (f.expires == authority->front().expires)
     remark("the CA ends then too. docs/operating/security.md says how to rotate it");
   if (!f.is_user)
@@ -102,9 +104,10 @@ int run_revoke(const invocation& in, const ca_folder& ca) {
 std::string text_of(const tls::certificate_facts& f) {
   const char* const kind = f.is_authority ? "  (a CA)" : f.is_user ? "  (a user)" : "";
   return "subject      " + f.subject + kind + "\nissuer       " + f.issuer + "\nnames        " +
-         phrases::plain_line(joined(f.names)) + "\nvalid from   " + tls::time_text(f.begins) + "\nvalid until  " +
-         tls::time_text(f.expires) + "  (" + validity(f) + ")\nkey          " + f.key + "\nserial       " + f.serial +
-         "\nSHA-256      " + f.fingerprint + "\n";
+         phrases::plain_line(joined(f.names)) + "\nvalid from   " +
+         coro::utc_text(f.begins, coro::time_form::readable) + "\nvalid until  " +
+         coro::utc_text(f.expires, coro::time_form::readable) + "  (" + validity(f) + ")\nkey          " + f.key +
+         "\nserial       " + f.serial + "\nSHA-256      " + f.fingerprint + "\n";
 }
 
 void write_json(json_writer& w, const tls::certificate_facts& f) {

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <ctime>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -15,11 +16,9 @@ constexpr std::chrono::milliseconds look_at_keys{100};
 std::string head_line(std::chrono::milliseconds interval) {
   const std::time_t now = std::time(nullptr);
   std::tm parts{};
-  ::localtime_r(&now, &parts);
-  char text[96];
-  std::snprintf(text, sizeof text, "quorumd top  %02d:%02d:%02d  every %.1f s  (q quits)", parts.tm_hour, parts.tm_min,
-                parts.tm_sec, static_cast<double>(interval.count()) / 1000);
-  return text;
+  ::localtime_r(&now, &parts); // the time zones of std::chrono ignore TZ
+  return std::format("quorumd top  {:02}:{:02}:{:02}  every {:.1f} s  (q quits)", parts.tm_hour, parts.tm_min,
+                     parts.tm_sec, static_cast<double>(interval.count()) / 1000);
 }
 
 /// Prints one frame as text, from two sights.

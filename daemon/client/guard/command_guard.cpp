@@ -1,5 +1,6 @@
 #include "daemon/client/guard/command_guard.hpp"
 
+#include "consensus/types/number.hpp"
 #include "daemon/client/lease_life.hpp"
 
 #include <algorithm>
@@ -152,9 +153,7 @@ struct descendant {
 
 template <class Number>
 Number leading_number(std::string_view text) {
-  Number n = 0;
-  std::from_chars(text.data(), text.data() + text.size(), n);
-  return n;
+  return parse_number<Number>(text.substr(0, text.find(' '))).value_or(0);
 }
 
 std::optional<process_facts> facts_of_process(int proc, pid_t pid) {

@@ -1,5 +1,6 @@
 #include "daemon/replication/mirror/grpc_line.hpp"
 
+#include "consensus/types/number.hpp"
 #include "coro/event.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
@@ -7,7 +8,6 @@
 
 #include <nghttp2/nghttp2.h>
 
-#include <charconv>
 #include <utility>
 #include <vector>
 
@@ -115,9 +115,8 @@ void grpc_line::take_header(std::int32_t stream_id, std::string_view name, std::
   call* c = find(stream_id);
   if (c == nullptr) return;
   if (name == "grpc-message") c->status.text = value;
-  std::uint32_t code = 0;
-  if (name == "grpc-status" && std::from_chars(value.begin(), value.end(), code).ec == std::errc())
-    c->status.code = static_cast<grpc_code>(code);
+  if (name != "grpc-status") return;
+  if (const auto code = parse_number<std::uint32_t>(value)) c->status.code = static_cast<grpc_code>(*code);
 }
 
 void grpc_line::take_data(std::int32_t stream_id, std::string_view data) {

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <set>
 
@@ -22,18 +21,10 @@ constexpr auto closing_time = 50ms;
 
 /// Reads `HOST:PORT` with or without a scheme. Nothing for anything else, such as a Unix socket.
 std::optional<coro::endpoint> endpoint_in(std::string_view url) {
-  if (const std::size_t scheme = url.find("://"); scheme != std::string_view::npos) {
-    if (!url.starts_with("http")) return std::nullopt;
-    url.remove_prefix(scheme + 3);
-  }
-  const std::size_t colon = url.rfind(':');
-  coro::endpoint e;
-  if (colon == std::string_view::npos ||
-      std::from_chars(url.data() + colon + 1, url.data() + url.size(), e.port).ec != std::errc())
-    return std::nullopt;
-  url = url.substr(0, colon);
-  e.host = url.starts_with('[') ? url.substr(1, url.size() - 2) : url;
-  return e;
+  if (url.ends_with('/')) url.remove_suffix(1);
+  const auto at = url.contains("://") ? coro::parse_url(url) : coro::parse_endpoint(url);
+  if (!at || !at->socket_path().empty()) return std::nullopt;
+  return coro::endpoint{at->host, at->port};
 }
 
 coro::task<bool> stays_open(coro::loop* l, coro::network* plain, coro::endpoint at) {

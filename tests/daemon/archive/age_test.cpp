@@ -1,3 +1,4 @@
+#include "consensus/types/base64.hpp"
 #include "daemon/archive/packing/age.hpp"
 #include "daemon/archive/packing/age_text.hpp"
 
@@ -60,15 +61,16 @@ TEST_CASE("stanzas are read as strictly as the specification demands") {
 }
 
 TEST_CASE("a malformed stanza for X25519 is damage, and one for another key is not") {
-  const std::string share = unpadded_base64(std::string(32, 's'));
-  const std::string body = unpadded_base64(std::string(32, 'b')) + '\n';
+  const std::string share = to_base64(std::string(32, 's'), base64_form::unpadded);
+  const std::string body = to_base64(std::string(32, 'b'), base64_form::unpadded) + '\n';
   CHECK(refusal_of("-> X25519 " + share + '\n' + body) == failure::kind::usage);
   CHECK(refusal_of("-> scrypt salt 18\n" + body) == failure::kind::usage);
   CHECK(refusal_of("-> scrypt salt 18\n" + body + "-> X25519 " + share + '\n' + body) == failure::kind::damaged);
   CHECK(refusal_of("-> X25519 " + share + " more\n" + body) == failure::kind::damaged);
   CHECK(refusal_of("-> X25519 " + share + "\nQQ\n") == failure::kind::damaged);
   CHECK(refusal_of("-> X25519 " + share + "A\n" + body) == failure::kind::damaged);
-  CHECK(refusal_of("-> X25519 " + unpadded_base64(std::string(32, '\0')) + '\n' + body) == failure::kind::damaged);
+  CHECK(refusal_of("-> X25519 " + to_base64(std::string(32, '\0'), base64_form::unpadded) + '\n' + body) ==
+        failure::kind::damaged);
 }
 
 TEST_CASE("armor may have white space around it and any line ends, and nothing else") {

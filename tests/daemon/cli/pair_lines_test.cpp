@@ -165,7 +165,10 @@ TEST_CASE("files as people save them") {
       plain_wide += {'\0', c};
     }
     CHECK(read_all(pair_format::lines, wide, piece) == expected);
-    CHECK(read_all(pair_format::lines, plain_wide, piece) == expected);
+    CHECK(read_all(pair_format::lines, plain_wide, piece).at(0).contains("UTF-16 without a byte order mark"));
+    const auto cut_off = read_all(pair_format::lines, wide.substr(0, wide.size() - 5), piece);
+    REQUIRE(cut_off.size() == 2); // the last line is not stored without its value
+    CHECK(cut_off[1].contains("half of a character is missing"));
   }
   CHECK(read_all(pair_format::lines, "a\t1\n" + mark + "b\t2\\x0d\r\n", 9) ==
         std::vector<std::string>{"a=1", mark + "b=2\r"});

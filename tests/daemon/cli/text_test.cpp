@@ -71,33 +71,6 @@ TEST_CASE("bad escapes") {
   CHECK(mistake("\\xAf\\xfF").empty());
 }
 
-// The examples of RFC 4648, and random bytes in both directions.
-TEST_CASE("base64") {
-  const std::vector<std::pair<std::string, std::string>> cases = {{"", ""},
-                                                                  {"f", "Zg=="},
-                                                                  {"fo", "Zm8="},
-                                                                  {"foo", "Zm9v"},
-                                                                  {"foob", "Zm9vYg=="},
-                                                                  {"fooba", "Zm9vYmE="},
-                                                                  {"foobar", "Zm9vYmFy"}};
-  for (const auto& [bytes, text] : cases) {
-    std::string out;
-    append_base64(out, bytes);
-    CHECK(out == text);
-    CHECK(decode_base64(text) == bytes);
-  }
-  for (const char* bad : {"Zg", "Zg=", "Z===", "Zm9v=", "Zm9*", "=Zm9", "Zg==Zg=="})
-    CHECK_FALSE(decode_base64(bad).has_value());
-  std::mt19937_64 random(7);
-  for (int i = 0; i < 1000; ++i) {
-    std::string bytes(random() % 50, '\0');
-    for (char& c : bytes) c = static_cast<char>(random());
-    std::string out;
-    append_base64(out, bytes);
-    CHECK(decode_base64(out) == bytes);
-  }
-}
-
 // Numbers and texts for messages.
 TEST_CASE("grouped, counted and shown") {
   CHECK(grouped(0) == "0");

@@ -1,9 +1,9 @@
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
 
+#include "consensus/types/number.hpp"
 #include "daemon/api/etcd/calls/methods.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace quorumd::api::etcd {
 
@@ -11,11 +11,9 @@ std::optional<std::chrono::milliseconds> parse_timeout(std::string_view text) {
   using namespace std::chrono;
   constexpr std::size_t digits_max = 8;
   if (text.size() < 2 || text.size() > digits_max + 1) return std::nullopt;
-  std::int64_t n = 0;
-  const char* const last = text.data() + text.size() - 1;
-  const auto [end, failed] = std::from_chars(text.data(), last, n);
-  if (failed != std::errc() || end != last || n < 0) return std::nullopt;
-  switch (*last) {
+  const std::int64_t n = parse_number<std::int64_t>(text.substr(0, text.size() - 1)).value_or(-1);
+  if (n < 0) return std::nullopt;
+  switch (text.back()) {
   case 'H':
     return hours(n);
   case 'M':

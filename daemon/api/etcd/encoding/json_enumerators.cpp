@@ -1,11 +1,12 @@
 #include "daemon/api/etcd/encoding/json_enumerators.hpp"
 
+#include "consensus/types/number.hpp"
+
 #include <absl/strings/ascii.h>
 #include <boost/json/basic_parser_impl.hpp>
 #include <google/protobuf/descriptor.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -29,10 +30,7 @@ const gp::FieldDescriptor* field_of(const gp::Descriptor& message, std::string_v
 
 /// protobuf also accepts lower case, and numbers in quotes.
 bool is_name_in(const gp::EnumDescriptor& all, std::string name) {
-  if (all.FindValueByName(name) != nullptr) return true;
-  std::int32_t number = 0;
-  const auto read = std::from_chars(name.data(), name.data() + name.size(), number);
-  if (read.ec == std::errc() && read.ptr == name.data() + name.size()) return true;
+  if (all.FindValueByName(name) != nullptr || parse_number<std::int32_t>(name)) return true;
   std::transform(name.begin(), name.end(), name.begin(),
                  [](char c) { return c == '-' ? '_' : absl::ascii_toupper(c); });
   return all.FindValueByName(name) != nullptr;

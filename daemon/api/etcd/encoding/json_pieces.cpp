@@ -1,9 +1,9 @@
 #include "daemon/api/etcd/encoding/json_pieces.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
 #include "daemon/api/etcd/encoding/message_reader.hpp"
 
-#include <absl/strings/escaping.h>
 #include <boost/json/serialize.hpp>
 #include <google/protobuf/descriptor.h>
 
@@ -42,10 +42,8 @@ void print_bytes(const FieldDescriptor& f, std::string_view v, std::string& text
     text += boost::json::serialize(boost::json::string_view(v.data(), v.size()));
     return;
   }
-  std::string coded;
-  absl::Base64Escape({v.data(), v.size()}, &coded);
   text += '"';
-  text += coded;
+  text += to_base64(v);
   text += '"';
 }
 

@@ -1,8 +1,7 @@
+#include "consensus/types/base64.hpp"
 #include "daemon/api/auth/passwords.hpp"
 #include "daemon/api/etcd/services/services.hpp"
 #include "rpc.pb.h"
-
-#include <absl/strings/escaping.h>
 
 #include <algorithm>
 #include <string>
@@ -33,8 +32,8 @@ void serve_auth(const call_request& r) {
   };
   // etcd's clients may hash a password themselves. They send the hash in base64.
   const auto with_hash = [&](auto what, const std::string& base64) {
-    std::string hashed;
-    if (!absl::Base64Unescape(base64, &hashed) || !is_password_hash(hashed))
+    const std::string hashed = from_base64(base64).value_or("");
+    if (!is_password_hash(hashed))
       return r.finish(
           {grpc_code::invalid_argument, "etcdserver: hashedPassword is not a bcrypt hash with a cost of at most 14"});
     what.password = hashed;

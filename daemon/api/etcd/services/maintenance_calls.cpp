@@ -1,10 +1,10 @@
+#include "consensus/types/number.hpp"
 #include "daemon/api/etcd/encoding/grpc_status.hpp"
 #include "daemon/api/etcd/services/admin_call.hpp"
 #include "daemon/api/etcd/services/services.hpp"
 #include "rpc.pb.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -27,9 +27,7 @@ bool take_identifier(std::string_view& text, char mark) {
 }
 
 bool is_version_number(std::string_view text) {
-  std::int64_t n = 0;
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), n);
-  return read.ec == std::errc() && read.ptr == text.data() + text.size();
+  return parse_number<std::int64_t>(text).has_value();
 }
 
 bool is_in_three_parts(std::string_view text) {

@@ -1,5 +1,7 @@
 #include "daemon/api/etcd/transport/websocket.hpp"
 
+#include "consensus/types/base64.hpp"
+
 #include <boost/beast/websocket/rfc6455.hpp>
 #include <boost/endian/conversion.hpp>
 #include <openssl/evp.h>
@@ -265,9 +267,7 @@ std::string websocket::accept_of(std::string_view key) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   EVP_Digest(text.data(), text.size(), digest.data(), &size, EVP_sha1(), nullptr);
-  std::array<unsigned char, std::size_t{2} * EVP_MAX_MD_SIZE> coded{};
-  const int length = EVP_EncodeBlock(coded.data(), digest.data(), static_cast<int>(size));
-  return {reinterpret_cast<const char*>(coded.data()), static_cast<std::size_t>(length)};
+  return to_base64(std::as_bytes(std::span(digest.data(), size)));
 }
 
 } // namespace quorumd::api::etcd

@@ -5,6 +5,7 @@
 #include "coro/asio_network.hpp"
 #include "coro/clock.hpp"
 #include "coro/entropy.hpp"
+#include "coro/text_file.hpp"
 #include "daemon/cli/framework/access/target.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/cli/framework/terminal/json_output.hpp"
@@ -23,7 +24,6 @@
 #include <exception>
 #include <filesystem>
 #include <format>
-#include <fstream>
 #include <future>
 #include <memory>
 #include <unistd.h>
@@ -82,11 +82,10 @@ std::string advice_for(const client::call_error& e) {
 
 result<std::string> read_jwt(const std::string& path) {
   constexpr std::size_t bytes_max = wire::text_bytes_max;
-  std::ifstream file(path);
-  if (!file) return usage("--jwt-file: " + shown(path) + " cannot be read");
-  std::string text(2 * bytes_max, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(file.gcount()));
+  const auto file = coro::read_text_file(path, 4 * bytes_max);
+  if (!file && file.error() != boost::system::errc::file_too_large)
+    return usage(std::format("--jwt-file: {} cannot be read: {}", shown(path), file.error().message()));
+  std::string text = file ? *file : "";
   absl::StripAsciiWhitespace(&text);
   if (text.empty() || text.size() > bytes_max)
     return usage("--jwt-file: " + shown(path) + " must hold one JWT of at most 4 KiB");

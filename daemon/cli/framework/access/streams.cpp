@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/access/streams.hpp"
 
 #include "config/exit_codes.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/archive/packing/masked_files.hpp"
 #include "daemon/cli/framework/access/encryption.hpp"
 #include "daemon/server/options.hpp"
@@ -11,7 +12,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
@@ -29,10 +29,8 @@ std::optional<int> descriptor_of(std::string_view path, int for_dash) {
   if (path == "/dev/stdin") return STDIN_FILENO;
   if (path == "/dev/stdout") return STDOUT_FILENO;
   if (path == "/dev/stderr") return STDERR_FILENO;
-  const char* const end = path.data() + path.size();
   for (const std::string_view folder : {"/dev/fd/", "/proc/self/fd/"})
-    if (int fd = -1; path.starts_with(folder) && std::from_chars(path.data() + folder.size(), end, fd).ptr == end)
-      return fd;
+    if (path.starts_with(folder)) return parse_number<int>(path.substr(folder.size()));
   return std::nullopt;
 }
 

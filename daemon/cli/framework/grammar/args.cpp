@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/grammar/args.hpp"
 
 #include "config/values.hpp"
+#include "consensus/types/number.hpp"
 #include "daemon/cli/framework/grammar/other_words.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 
@@ -130,10 +131,10 @@ result<void> check_value(const option_spec& o, const std::string& value) {
   };
   switch (o.kind) {
   case option_kind::count:
-    if (!config::parse_count(value)) return expects("a whole number", config::count_hint(value));
+    if (!parse_number(value)) return expects("a whole number", config::count_hint(value));
     break;
   case option_kind::positive:
-    if (config::parse_count(value).value_or(0) == 0) return expects("a whole number from 1", config::count_hint(value));
+    if (parse_number(value).value_or(0) == 0) return expects("a whole number from 1", config::count_hint(value));
     break;
   case option_kind::duration:
     if (duration_in(value).value_or(std::chrono::milliseconds(0)).count() <= 0)
@@ -382,7 +383,7 @@ std::string invocation::text(std::string_view option, std::string_view otherwise
 }
 
 std::uint64_t invocation::count(std::string_view option, std::uint64_t otherwise) const {
-  return has(option) ? config::parse_count(text(option)).value_or(otherwise) : otherwise;
+  return has(option) ? parse_number(text(option)).value_or(otherwise) : otherwise;
 }
 
 std::chrono::milliseconds invocation::duration(std::string_view option, std::chrono::milliseconds otherwise) const {

@@ -2,9 +2,7 @@
 
 #include "config/phrases/plain_line.hpp"
 #include "config/utf8.hpp"
-#include "consensus/types/hex.hpp"
-
-#include <absl/strings/escaping.h>
+#include "consensus/types/number.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -44,8 +42,8 @@ result<void> append_unescaped(std::string& out, std::string_view text) {
     } else if (kind == '\\') {
       out += '\\';
     } else if (kind == 'x') {
-      const auto byte = byte_of_hex(text.substr(i + 2, 2));
-      if (!byte) return bad_escape(i, "expected two hexadecimal digits after \\x");
+      const auto byte = parse_number<std::uint8_t>(text.substr(i + 2, 2), 16);
+      if (!byte || i + 4 > text.size()) return bad_escape(i, "expected two hexadecimal digits after \\x");
       out += static_cast<char>(*byte);
       i += 2;
     } else {
@@ -54,18 +52,6 @@ result<void> append_unescaped(std::string& out, std::string_view text) {
     ++i;
   }
   return {};
-}
-
-void append_base64(std::string& out, std::string_view bytes) {
-  out += absl::Base64Escape({bytes.data(), bytes.size()});
-}
-
-std::optional<std::string> decode_base64(std::string_view text) {
-  // Abseil also accepts texts without padding, with dots instead, and with spaces.
-  std::string out;
-  if (text.size() % 4 != 0 || text.find_first_of(". \t\n\v\f\r") != std::string_view::npos) return std::nullopt;
-  if (!absl::Base64Unescape({text.data(), text.size()}, &out)) return std::nullopt;
-  return out;
 }
 
 std::string shown(std::string_view bytes) {

@@ -30,11 +30,6 @@ using phrases::time_style;
 /// Reverses append_escaped(). The error names the column, from 1.
 [[nodiscard]] result<void> append_unescaped(std::string& out, std::string_view text);
 
-/// Appends base64 with padding (RFC 4648).
-void append_base64(std::string& out, std::string_view bytes);
-/// Empty unless the text is base64 with padding.
-[[nodiscard]] std::optional<std::string> decode_base64(std::string_view text);
-
 /// The bytes for a message: in single quotes, escaped, and truncated after 60 bytes.
 [[nodiscard]] std::string shown(std::string_view bytes);
 

@@ -1,5 +1,6 @@
 #include "daemon/cli/framework/terminal/json_output.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
@@ -69,7 +70,7 @@ class pair_handler {
   bool on_string(json::string_view s, std::size_t n, json::error_code& ec) {
     if (!on_string_part(s, n, ec)) return false;
     if (base64_) {
-      auto bytes = decode_base64(text_);
+      auto bytes = from_canonical_base64(text_);
       if (!bytes) return fail(ec, "this is not base64");
       text_ = std::move(*bytes);
     }
@@ -215,7 +216,7 @@ json_writer& json_writer::bytes(std::string_view name, std::string_view value) {
   }
   key(std::string(name) + "_base64").before_value();
   out_ += '"';
-  append_base64(out_, value);
+  out_ += to_base64(value);
   out_ += '"';
   return *this;
 }

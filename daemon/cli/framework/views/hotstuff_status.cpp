@@ -1,10 +1,9 @@
 #include "daemon/cli/framework/views/hotstuff_status.hpp"
 
 #include "config/values.hpp"
+#include "coro/utc.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/health/hotstuff_conditions.hpp"
-
-#include <absl/time/time.h>
 
 #include <chrono>
 #include <cstddef>
@@ -42,10 +41,7 @@ std::vector<std::string> hotstuff_lines(const client::hotstuff_report& h) {
   }
   const std::string quorum = std::to_string(h.total() * 2 / 3 + 1);
   weights += "; a quorum is " + quorum + " of " + std::to_string(h.total());
-  if (h.next_row_ms != 0)
-    weights +=
-        "; next row at " + absl::FormatTime("%F %T UTC", absl::FromUnixMillis(static_cast<std::int64_t>(h.next_row_ms)),
-                                            absl::UTCTimeZone());
+  if (h.next_row_ms != 0) weights += "; next row at " + coro::utc_text(h.next_row_ms, coro::time_form::readable);
   lines.push_back(std::move(weights));
   if (h.counts_usage) lines.push_back(usage_line(h));
   for (const auto& [hash, by] : approvals)

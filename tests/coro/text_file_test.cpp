@@ -1,0 +1,51 @@
+#include "coro/text_file.hpp"
+
+#include <doctest/doctest.h>
+
+namespace quorumd::coro {
+namespace {
+
+using namespace std::string_literals;
+
+/// The text, followed by the error if there is one. It must not depend on how the file is cut.
+std::string decoded_in_pieces(std::string_view file) {
+  std::string first;
+  for (const std::size_t piece : {100U, 1U, 2U, 3U, 5U}) {
+    text_decoder decoder;
+    std::string out;
+    for (std::size_t at = 0; at < file.size(); at += piece) decoder.feed(out, file.substr(at, piece));
+    decoder.finish(out);
+    if (decoder.error()) out += decoder.error().message();
+    if (piece == 100) first = out;
+    CHECK(out == first);
+  }
+  return first;
+}
+
+TEST_CASE("a byte order mark decides the encoding") {
+  CHECK(decoded_in_pieces("\xff\xfez\0\xe4\0\xac\x20\x3d\xd8\x00\xde"s) == "zä€😀");
+  CHECK(decoded_in_pieces("\xfe\xff\0z\0\xe4\x20\xac\xd8\x3d\xde\x00"s) == "zä€😀");
+  CHECK(decoded_in_pieces("\xff\xfez\0"s) == "z");
+  CHECK(decoded_in_pieces("\xef\xbb\xbfzä") == "zä");
+  for (const char* mark : {"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}) CHECK(decoded_in_pieces(mark) == "");
+}
+
+TEST_CASE("without a mark, the bytes stay as they are") {
+  for (const std::string& file : {""s, "a"s, "k\xfc\xff"s, "k\t\0\r\n\xef\xbb\xbf"s})
+    CHECK(decoded_in_pieces(file) == file);
+}
+
+TEST_CASE("a file that is no text is refused with the cause") {
+  for (const std::string& file : {"a\0b\0"s, "\0a\0b"s, "\0"s, "\xff\xfe\0\0a\0\0\0"s, "\0\0\xfe\xff"s})
+    CHECK(decoded_in_pieces(file).starts_with("it has a zero byte"));
+  for (const std::string& end : {"z"s, "\x3d\xd8"s, "\x3d\xd8z\0"s, "\x00\xdez\0"s})
+    CHECK(decoded_in_pieces("\xff\xfez\0"s + end).starts_with("zit has the byte order mark of UTF-16"));
+  CHECK(decode_text("\xff\xfez").error().category() == text_category());
+}
+
+TEST_CASE("the lines of a whole file end with LF") {
+  CHECK(decode_text("a\r\nb\rc\n\r\r\n\nd\r").value() == "a\nb\nc\n\n\n\nd\n");
+}
+
+} // namespace
+} // namespace quorumd::coro
