@@ -143,7 +143,7 @@ class transport::impl {
   [[nodiscard]] std::optional<goodbye> objection(const coro::stream& s, const hello& other, node_id dialed);
   void note_refusal(node_id id, const goodbye& bye);
   // nodes that say they were added by a change that this node does not know
-  [[nodiscard]] std::optional<std::string> objection_to_stranger(const coro::stream& s, const hello& other);
+  [[nodiscard]] std::optional<std::string> check_stranger(const coro::stream& s, const hello& other);
   [[nodiscard]] coro::task<void> run_question(transport_peer* p);
   [[nodiscard]] coro::task<void> ask_for_members(transport_peer* p);
 

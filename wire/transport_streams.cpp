@@ -5,6 +5,7 @@
 #include "wire/transport_impl.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 /// Opens streams by accepting and dialing, and decides which one to keep if a pair has two.
@@ -70,15 +71,18 @@ std::optional<std::string> check_listed(const coro::stream& s, const local_ident
   return check_certificate(s, told, id, {});
 }
 
-/// Why a node that joins may not add itself.
-std::optional<std::string> why_not_added(const coro::stream& s, const transport_options& o, const hello& other) {
-  if (!o.auto_join) return o.self.name + " does not have cluster.auto_join. Set it there, or use 'quorumd member'";
+/// The answer to a node that joins, if it may not add itself.
+std::optional<admission> objection_to_adding(const coro::stream& s, const transport_options& o, const hello& other) {
+  const auto refuse = [](std::string text) { return admission{.refusal = std::move(text)}; };
+  if (!o.auto_join)
+    return refuse(
+        std::format("{} does not have cluster.auto_join. Set it there, or use 'quorumd member'", o.self.name));
   if (other.cluster_name != o.self.cluster_name)
-    return "this is cluster " + o.self.cluster_name + ". Correct cluster.name";
+    return refuse(std::format("this is cluster {}. Correct cluster.name", o.self.cluster_name));
   if (!must_name_member(s) || other.members.empty())
-    return "a node needs a member's certificate and an address to add itself";
+    return refuse("a node needs a member's certificate and an address to add itself");
   constexpr node_id any(1);
-  return check_listed(s, o.self, {{any, other.name, other.members.front().address}}, any);
+  return check_listed(s, o.self, {{any, other.name, other.members.front().address}}, any).transform(refuse);
 }
 
 /// Why the other end is not the member that was dialed. It needs no word of the other end.
@@ -100,7 +104,7 @@ std::optional<goodbye> transport::impl::objection(const coro::stream& s, const h
   const auto known = std::ranges::find(self.members, other.id, &member::id);
   if (known != self.members.end() && knows_earlier_start(self, other)) handler_.on_started_before(known->address);
   std::optional<std::string> reason = check_hello(self, other, dialed);
-  if (!reason) reason = objection_to_stranger(s, other);
+  if (!reason) reason = check_stranger(s, other);
   if (!reason) reason = handler_.check_incarnation(other.id, other.incarnation, other.members_index);
   if (!reason) return std::nullopt;
   return goodbye{refused, std::move(*reason), dialed ? log_index() : removed_by(self, other)};
@@ -112,7 +116,7 @@ void transport::impl::note_refusal(node_id id, const goodbye& bye) {
 
 /// Any node with a certificate of the CA could claim a later change of members. So a known member must confirm it.
 /// The stranger dials again meanwhile.
-std::optional<std::string> transport::impl::objection_to_stranger(const coro::stream& s, const hello& other) {
+std::optional<std::string> transport::impl::check_stranger(const coro::stream& s, const hello& other) {
   if (!must_name_member(s) || lists(options_.self.members, other.id)) return std::nullopt;
   std::vector<member> told = reachable_;
   for (const auto& p : peers) told.insert(told.end(), p->vouches_for.begin(), p->vouches_for.end());
@@ -270,7 +274,7 @@ coro::task<void> transport::impl::answer_question(greeting& g, hello other) {
   hello told;
   if (other.asks_for_admission() && other.members.size() <= addresses_max) {
     const bool wants_adding = !other.cluster_name.empty();
-    const auto barred = wants_adding ? why_not_added(g.stream(), options_, other) : std::nullopt;
+    const auto barred = wants_adding ? objection_to_adding(g.stream(), options_, other) : std::nullopt;
     std::vector<std::string> addresses;
     for (member& m : other.members) addresses.push_back(std::move(m.address));
     const auto awaited = std::make_shared<awaited_admission>(loop);
@@ -281,7 +285,7 @@ coro::task<void> transport::impl::answer_question(greeting& g, hello other) {
     coro::task<void> come = awaited->came.wait();
     co_await std::move(come);
     told.admission = std::move(awaited->answer);
-    if (barred && !told.admission.refusal.empty()) told.admission.refusal = *barred;
+    if (barred && !told.admission.refusal.empty()) told.admission.refusal = barred->refusal;
     told.cluster_name = options_.self.cluster_name;
     told.founding_name = options_.self.founding_name;
   }

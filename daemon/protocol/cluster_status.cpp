@@ -4,6 +4,8 @@
 #include "daemon/protocol/schema/client.capnp.h"
 #include "daemon/protocol/timetable.hpp"
 
+#include <format>
+
 namespace quorumd::client {
 
 const char* name_of(raft::role role) {
@@ -55,14 +57,17 @@ const char* name_of(member_role role) {
   return "unknown";
 }
 
-std::string beyond_bounds(const member_change& c) {
+std::string oversized_part::message() const {
+  if (field == nullptr) return std::format("at most {} members can be changed at once", limit);
+  return std::format("'{}…' is too long for {}: the limit is {} bytes", beginning, field, limit);
+}
+
+std::optional<oversized_part> beyond_bounds(const member_change& c) {
   constexpr std::size_t shown = 80;
-  const auto longer = [](const std::string& text, const char* what, std::size_t most) {
-    return "'" + text.substr(0, shown) + "…' is too long for " + what + ": the limit is " + std::to_string(most) +
-           " bytes";
+  const auto longer = [](const std::string& text, const char* field, std::size_t most) {
+    return oversized_part{most, field, text.substr(0, shown)};
   };
-  if (c.members.size() > member_rows_max)
-    return "at most " + std::to_string(member_rows_max) + " members can be changed at once";
+  if (c.members.size() > member_rows_max) return oversized_part{member_rows_max};
   for (const member_spec& m : c.members) {
     for (const std::string* name : {&m.name, &m.new_name})
       if (name->size() > member_name_max) return longer(*name, "a member's name", member_name_max);
@@ -70,7 +75,7 @@ std::string beyond_bounds(const member_change& c) {
     if (m.urls.size() > member_urls_max) return longer(m.urls, "a member's URLs", member_urls_max);
     if (m.timetable.size() > timetable_bytes_max) return longer(m.timetable, "a timetable", timetable_bytes_max);
   }
-  return {};
+  return std::nullopt;
 }
 
 std::vector<std::byte> encode_status(const status_row& r) {

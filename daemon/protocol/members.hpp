@@ -217,8 +217,15 @@ void fields(auto& f, is<members_reply> auto& m) {
   f("rows", m.rows, cut_to(member_rows_max));
 }
 
-/// Which part of the change exceeds its limit, in words; empty: none.
-[[nodiscard]] std::string beyond_bounds(const member_change& c);
+/// The part of a change that exceeds its limit.
+struct oversized_part {
+  std::size_t limit = 0;
+  const char* field = nullptr; ///< null: the number of members
+  std::string beginning{};
+
+  [[nodiscard]] std::string message() const;
+};
+[[nodiscard]] std::optional<oversized_part> beyond_bounds(const member_change& c);
 
 /// The name on the command line, such as "add".
 [[nodiscard]] const char* name_of(member_action action);

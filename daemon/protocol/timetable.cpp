@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 namespace quorumd::client {
 namespace {
@@ -114,11 +115,14 @@ std::variant<timetable, std::string> timetable::parse(std::string_view text) {
   return t;
 }
 
-std::string timetable::why_unusable() const {
+std::string unknown_zone::message() const {
+  return std::format("the time zone {} is unknown. Write it as in /usr/share/zoneinfo, and install tzdata", name);
+}
+
+std::optional<unknown_zone> timetable::missing_zone() const {
   for (const rule& r : rules_)
-    if (absl::TimeZone zone; r.zone == "localtime" || !absl::LoadTimeZone(r.zone, &zone))
-      return "the time zone " + r.zone + " is unknown. Write it as in /usr/share/zoneinfo, and install tzdata";
-  return {};
+    if (absl::TimeZone zone; r.zone == "localtime" || !absl::LoadTimeZone(r.zone, &zone)) return unknown_zone{r.zone};
+  return std::nullopt;
 }
 
 std::optional<std::uint8_t> timetable::priority_at(std::chrono::milliseconds calendar_time) const {

@@ -262,11 +262,11 @@ coro::duration native_session::frame_timeout() {
   return wanted ? coro::duration(stall_when_full) : coro::duration(the_service().options().handshake_timeout);
 }
 
-std::string native_session::close_reason(coro::time_point now) {
+std::optional<connection::overdue> native_session::close_reason(coro::time_point now) {
   if (!large_frame_ || !the_service().admission().has_memory())
     listens_since_ = now; // the session waits for the node, not for the client
   if (large_frame_ && now - std::max(the_service().read_at(), listens_since_) >= frame_timeout())
-    return "it did not complete a large request in time";
+    return overdue::large_request;
   return connection::close_reason(now);
 }
 

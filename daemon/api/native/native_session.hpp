@@ -57,7 +57,7 @@ class native_session final : public connection, private reply_encoder, private p
   reply_batch take_replies() override { return the_service().take(out()); }
   void reading_ended() override;
   void encode_farewell(wire::byte_buffer& last) override;
-  [[nodiscard]] std::string close_reason(coro::time_point now) override;
+  [[nodiscard]] std::optional<overdue> close_reason(coro::time_point now) override;
 
   [[nodiscard]] coro::duration frame_timeout();
   [[nodiscard]] bool reserve_large_frame();

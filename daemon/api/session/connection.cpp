@@ -246,10 +246,9 @@ void connection::close_as_slow() {
   break_off();
 }
 
-std::string connection::close_reason(coro::time_point now) {
-  if (!heard_ && now - since_ >= service_.options().handshake_timeout)
-    return "it sent no complete request within limits.handshake_timeout";
-  return {};
+std::optional<connection::overdue> connection::close_reason(coro::time_point now) {
+  if (!heard_ && now - since_ >= service_.options().handshake_timeout) return overdue::first_request;
+  return std::nullopt;
 }
 
 bool connection::is_in_the_way(coro::time_point now) {
@@ -265,8 +264,11 @@ void connection::check_deadlines(coro::time_point now, bool crowded) {
   // A watch sends nothing more, and this member may know its user by now. A node that stops may never answer.
   // Once the writer is cancelled, serve() waits for no further answer.
   if (!stopped_ && !writing_.cancelled()) service_.rights().meet(service_.rights().guest().last_shown());
-  if (const std::string why = close_reason(now); !why.empty()) {
-    observer_.bad_client(stream_->remote(), why);
+  if (const auto what = close_reason(now)) {
+    observer_.bad_client(stream_->remote(), what == overdue::first_request
+                                                ? "it sent no complete request within limits.handshake_timeout"
+                                            : what == overdue::request ? "it did not complete a request in time"
+                                                                       : "it did not complete a large request in time");
     break_off();
   } else if (too_slow() || blocks_replies(now)) {
     close_as_slow();

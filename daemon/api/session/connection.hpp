@@ -81,8 +81,9 @@ class connection : protected connection_events {
   virtual void encode_farewell(wire::byte_buffer&) {}
   /// Whether the client's flow control has held an answer back since the previous call. The socket does not show that.
   [[nodiscard]] virtual bool is_held_up() { return false; }
-  /// The reason to close the connection now; empty if there is none.
-  [[nodiscard]] virtual std::string close_reason(coro::time_point now);
+  enum class overdue : std::uint8_t { first_request, request, large_request };
+  /// The request whose time is up, so that the connection must close now.
+  [[nodiscard]] virtual std::optional<overdue> close_reason(coro::time_point now);
 
   /// Reads into `into` and returns the number of bytes. If the socket has none, it waits and returns 0. Nothing: the
   /// other end has closed.

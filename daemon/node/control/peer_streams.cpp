@@ -158,7 +158,7 @@ void peer_streams::on_started_before(const std::string& address) {
 std::optional<std::string> peer_streams::check_incarnation(node_id id, incarnation seen, log_index members_index) {
   const std::lock_guard lock(members_mutex_);
   if (members_index > members_.changed_at()) return std::nullopt;
-  return members_.objection(id, seen);
+  return members_.objection(id, seen).transform(&wrong_directory::message);
 }
 
 void peer_streams::on_newcomer(std::string name, std::vector<std::string> addresses, bool may_add_itself,

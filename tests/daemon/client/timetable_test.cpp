@@ -14,7 +14,7 @@ using namespace std::chrono;
 int priority_by(const std::string& text, year_month_day day, minutes time) {
   const auto read = timetable::parse(text);
   REQUIRE(std::holds_alternative<timetable>(read));
-  REQUIRE(std::get<timetable>(read).why_unusable().empty());
+  REQUIRE_FALSE(std::get<timetable>(read).missing_zone());
   const auto found = std::get<timetable>(read).priority_at((sys_days(day) + time).time_since_epoch());
   return found ? *found : -1;
 }

@@ -169,12 +169,12 @@ void http1_connection::reading_ended() {
   calls_.all().close_streams();
 }
 
-std::string http1_connection::close_reason(coro::time_point now) {
+std::optional<connection::overdue> http1_connection::close_reason(coro::time_point now) {
   static_cast<void>(calls_.all().check_deadlines(now));
   const bool late = now - exchange_.waiting_since >= the_service().options().handshake_timeout;
   const bool incomplete =
       lasts() ? calls_.takes_more() && calls_.awaits_text() : http_.has_begun() && !exchange_.pending;
-  if (late && incomplete) return "it did not complete a request in time";
+  if (late && incomplete) return overdue::request;
   return connection::close_reason(now);
 }
 

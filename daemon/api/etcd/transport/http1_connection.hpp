@@ -37,7 +37,7 @@ class http1_connection final : public connection,
   void sent(std::size_t) override { calls_.sent(); }
   void drop_held_back() override { calls_.all().drop(); }
   void reading_ended() override;
-  [[nodiscard]] std::string close_reason(coro::time_point now) override;
+  [[nodiscard]] std::optional<overdue> close_reason(coro::time_point now) override;
 
   // http_exchange::transport
   void flush() override { output_changed(); }

@@ -103,7 +103,7 @@ void http2_connection::drop_held_back() {
   http2_.drop();
 }
 
-std::string http2_connection::close_reason(coro::time_point now) {
+std::optional<connection::overdue> http2_connection::close_reason(coro::time_point now) {
   if (http2_.tick()) flush();
   if (!calls_.check_deadlines(now)) return connection::close_reason(now);
   http2_.trim();

@@ -42,7 +42,7 @@ class http2_connection final : public connection,
   void drop_held_back() override;
   void reading_ended() override;
   [[nodiscard]] bool is_held_up() override { return http2_.is_held_up(); }
-  [[nodiscard]] std::string close_reason(coro::time_point now) override;
+  [[nodiscard]] std::optional<overdue> close_reason(coro::time_point now) override;
 
   // http2::multiplexer::handler
   void stream_begun(std::int32_t id) override;

@@ -5,6 +5,7 @@
 #include "consensus/types/little_endian.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -69,22 +70,24 @@ std::vector<wire::known_directory> membership::directories() const {
   return all;
 }
 
-std::optional<std::string> membership::objection(node_id member, incarnation seen) const {
-  const std::string name = roster_.name_of(member);
-  if (is_void(seen))
-    return "the data directory (incarnation " + hex64(seen.value()) +
-           ") belonged to a member that was removed or replaced, and " + "is void. To have " + name +
-           " back, start it with a new data directory and --join, after 'quorumd member add' if it is no member. Keep "
-           "the old directory until you have checked the cluster's data";
+std::string wrong_directory::message() const {
+  if (!recorded)
+    return std::format("the data directory (incarnation {}) belonged to a member that was removed or replaced, and is "
+                       "void. To have {} back, start it with a new data directory and --join, after 'quorumd member "
+                       "add' if it is no member. Keep the old directory until you have checked the cluster's data",
+                       hex64(seen.value()), member);
+  return std::format("the data directory is not the one that joined the cluster (incarnation {} is on record, this one "
+                     "is {}): it was wiped or mixed up, and may have forgotten votes and entries. Put the original "
+                     "directory back; or run 'quorumd member replace {}' and start it with a new data directory and "
+                     "--join. Keep this directory until you have checked the cluster's data",
+                     hex64(recorded->value()), hex64(seen.value()), member);
+}
+
+std::optional<wrong_directory> membership::objection(node_id member, incarnation seen) const {
+  if (is_void(seen)) return wrong_directory{roster_.name_of(member), seen, std::nullopt};
   const auto known = recorded(member);
   if (!known || *known == seen) return std::nullopt;
-  return "the data directory is not the one that joined the cluster (incarnation " + hex64(known->value()) +
-         " is on record, this one is " + hex64(seen.value()) +
-         "): it was wiped or mixed up, and may have forgotten votes and entries. Put the original directory back; or "
-         "run 'quorumd member replace " +
-         name +
-         "' and start it with a new data directory and --join. Keep this directory until you have checked the "
-         "cluster's data";
+  return wrong_directory{roster_.name_of(member), seen, known};
 }
 
 std::vector<std::byte> membership::encode(node_id member, incarnation i) {

@@ -14,6 +14,16 @@
 
 namespace quorumd::node {
 
+/// A data directory with which a member may not take part.
+struct wrong_directory {
+  std::string member;
+  incarnation seen;
+  std::optional<incarnation> recorded; ///< nothing: `seen` is void
+
+  /// Says what to do. Both sides log this.
+  [[nodiscard]] std::string message() const;
+};
+
 /// The members as of the applied log, and the data directory of each: the first incarnation that the cluster agreed on.
 /// Part of every snapshot. So a wiped directory, which may have forgotten votes, cannot take part as the same member,
 /// and the directory of a removed or replaced member cannot come back.
@@ -41,8 +51,8 @@ class membership {
   [[nodiscard]] std::vector<wire::known_directory> directories() const;
   /// Whether the data directory belonged to a member that was removed or replaced.
   [[nodiscard]] bool is_void(incarnation i) const { return void_.contains(i); }
-  /// Why the member may not take part with that data directory, and what to do; nothing if it may. Both sides log this.
-  [[nodiscard]] std::optional<std::string> objection(node_id member, incarnation seen) const;
+  /// Nothing if the member may take part with that data directory.
+  [[nodiscard]] std::optional<wrong_directory> objection(node_id member, incarnation seen) const;
 
   /// The payload of the entry (of kind `incarnations`) that records an incarnation: version u16, zero u16, count u32,
   /// then for each member its id u64 and incarnation u64, little-endian.

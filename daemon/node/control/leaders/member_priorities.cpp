@@ -16,11 +16,12 @@ void member_priorities::follow(const member_records& records) {
     if (k.text.empty()) continue;
     auto read = client::timetable::parse(k.text);
     auto* const table = std::get_if<client::timetable>(&read);
-    const std::string why = table != nullptr ? table->why_unusable() : std::get<std::string>(read);
-    if (why.empty())
-      k.by_clock = std::move(*table);
+    if (table == nullptr)
+      observer_.timetable_unusable(id, std::get<std::string>(read));
+    else if (const auto zone = table->missing_zone())
+      observer_.timetable_unusable(id, zone->message());
     else
-      observer_.timetable_unusable(id, why);
+      k.by_clock = std::move(*table);
   }
 }
 

@@ -8,7 +8,7 @@
 #include "daemon/protocol/cluster_status.hpp"
 
 #include <algorithm>
-#include <tuple>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -111,13 +111,15 @@ incarnation member_admin::data_seen_of(node_id id) const {
   return seen == context_.peers.end() ? incarnation() : seen->second.incarnation;
 }
 
-std::string member_admin::add(const std::string& name, const std::string& address, bool promote, roster& next) const {
+std::optional<change_refusal> member_admin::add(const std::string& name, const std::string& address, bool promote,
+                                                roster& next) const {
   const node_id id = name.size() <= client::member_name_max ? context_.options.id_of(name, in_force_.index) : node_id();
-  if (!id) return "'" + name.substr(0, 80) + "' cannot be a member's name";
-  if (next.find(name)) return name + " is a member already";
-  if (next.records.contains(id)) return name + " has the number of " + next.name_of(id) + ": choose another name";
+  if (!id) return change_refusal{std::format("'{}' cannot be a member's name", name.substr(0, 80))};
+  if (next.find(name)) return change_refusal{std::format("{} is a member already", name)};
+  if (next.records.contains(id))
+    return change_refusal{std::format("{} has the number of {}: choose another name", name, next.name_of(id))};
   if (next.members.voters.size() + next.members.learners.size() >= voters_max)
-    return "a cluster has at most " + std::to_string(voters_max) + " members";
+    return change_refusal{std::format("a cluster has at most {} members", voters_max)};
   next.records[id] = {
       .name = name, .address = {}, .promotes = promote, .begins_anew = true, .void_data = data_seen_of(id)};
   insert(next.members.learners, id);
@@ -132,14 +134,16 @@ bool member_admin::is_client_address(const std::string& address) const {
 }
 
 /// Sets `id` to the new member's number.
-std::string member_admin::replace(const client::member_change& c, const client::member_spec& m, node_id& id,
-                                  roster& next) const {
+std::optional<change_refusal> member_admin::replace(const client::member_change& c, const client::member_spec& m,
+                                                    node_id& id, roster& next) const {
   if (id == context_.self())
-    return m.name + " is the leader, and well: run 'quorumd leader transfer' first, and stop it";
+    return change_refusal{
+        std::format("{} is the leader, and well: run 'quorumd leader transfer' first, and stop it", m.name)};
   if (const auto p = context_.peers.find(id);
       p != context_.peers.end() && p->second.up && !p->second.refused && !c.force)
-    return m.name + " is connected and well: stop it first, or use --force to make its data directory void though it "
-                    "runs";
+    return change_refusal{std::format(
+        "{} is connected and well: stop it first, or use --force to make its data directory void though it runs",
+        m.name)};
   std::erase(next.members.voters, id);
   std::erase(next.members.learners, id);
   const std::string address = m.address.empty() ? next.records[id].address : m.address;
@@ -148,14 +152,14 @@ std::string member_admin::replace(const client::member_change& c, const client::
     const member_record before = next.records[id];
     const std::string& name = m.new_name.empty() ? m.name : m.new_name;
     next.records[id].leaving = has_groups();
-    if (std::string wrong = add(name, address, c.promote, next); !wrong.empty()) return wrong;
+    if (auto wrong = add(name, address, c.promote, next)) return wrong;
     id = next.find(name);
     member_record& record = next.records.at(id);
     record.priority = before.priority;
     record.timetable = before.timetable;
     record.witness = before.witness;
     if (name == before.name && address == before.address) record.urls = before.urls;
-    return {};
+    return std::nullopt;
   }
   insert(next.members.learners, id);
   member_record& r = next.records[id];
@@ -165,54 +169,55 @@ std::string member_admin::replace(const client::member_change& c, const client::
   return set_address(id, address, next);
 }
 
-/// Adds this part of the change to `next`, and sets `id` to its member. Why it is refused; empty if it is not.
-std::string member_admin::plan_one(const client::member_change& c, const client::member_spec& m, roster& next,
-                                   node_id& id) const {
+/// Adds this part of the change to `next`, and sets `id` to its member.
+std::optional<change_refusal> member_admin::plan_one(const client::member_change& c, const client::member_spec& m,
+                                                     roster& next, node_id& id) const {
   if (c.action == member_action::add) {
-    std::string wrong = add(m.name, m.address, c.promote, next);
+    auto wrong = add(m.name, m.address, c.promote, next);
     id = next.find(m.name);
     return wrong;
   }
   id = next.find(m.name);
-  if (!id) return m.name.substr(0, 80) + " is no member: 'quorumd member list' shows who is";
+  if (!id)
+    return change_refusal{std::format("{} is no member: 'quorumd member list' shows who is", m.name.substr(0, 80))};
   switch (c.action) {
   case member_action::remove:
     std::erase(next.members.voters, id);
     std::erase(next.members.learners, id);
-    return {}; // its record stays until the change is complete
+    return std::nullopt; // its record stays until the change is complete
   case member_action::promote: {
-    if (contains(next.members.voters, id)) return m.name + " is a voter already";
-    if (!c.force && !alive(id)) return m.name + " does not answer: start it first, or use --force";
+    if (contains(next.members.voters, id)) return change_refusal{std::format("{} is a voter already", m.name)};
+    if (!c.force && !alive(id))
+      return change_refusal{std::format("{} does not answer: start it first, or use --force", m.name)};
     if (const std::string lag = lag_of(id); !c.force && !lag.empty())
-      return m.name + " " + lag + ": wait until it has caught up, or use --force";
+      return change_refusal{std::format("{} {}: wait until it has caught up, or use --force", m.name, lag)};
     std::erase(next.members.learners, id);
     insert(next.members.voters, id);
     next.records[id].promotes = false;
-    return {};
+    return std::nullopt;
   }
   case member_action::demote:
-    if (contains(next.members.learners, id)) return m.name + " is a learner already";
+    if (contains(next.members.learners, id)) return change_refusal{std::format("{} is a learner already", m.name)};
     std::erase(next.members.voters, id);
     insert(next.members.learners, id);
     next.records[id].promotes = false;
-    return {};
+    return std::nullopt;
   case member_action::update:
     if (!c.force && is_client_address(m.address))
-      return m.name + ": a member serves its clients at " + m.address +
-             ". Name the address of listen.peer, or use --force";
-    return (m.priority || !m.timetable.empty()) && m.address.empty() ? std::string() : set_address(id, m.address, next);
+      return change_refusal{std::format(
+          "{}: a member serves its clients at {}. Name the address of listen.peer, or use --force", m.name, m.address)};
+    return (m.priority || !m.timetable.empty()) && m.address.empty() ? std::nullopt : set_address(id, m.address, next);
   case member_action::replace:
     return replace(c, m, id, next);
   case member_action::add:
     break;
   }
-  return {};
+  return std::nullopt;
 }
 
-/// Why the cluster could lose its majority with these members; empty if it does not. Only voters with the entry
-/// `logged` count.
-std::string member_admin::unsafe(const roster& next, log_index logged) const {
-  if (next.members.voters == in_force_.members.voters) return {};
+/// Nothing if the cluster keeps its majority with these members. Only voters with the entry `logged` count.
+std::optional<change_refusal> member_admin::unsafe(const roster& next, log_index logged) const {
+  if (next.members.voters == in_force_.members.voters) return std::nullopt;
   voter_census all;
   for (const node_id id : next.members.voters) {
     const auto p = members_.progress_of(id);
@@ -222,30 +227,24 @@ std::string member_admin::unsafe(const roster& next, log_index logged) const {
   return lacks_majority(all);
 }
 
-member_admin::plan member_admin::plan_of(const client::member_change& c) const {
-  plan p{.refusal = {}, .error = request_errc::invalid, .next = in_force_};
-  p.refusal = c.members.empty() ? "no member is named" : client::beyond_bounds(c);
-  forget_former_change(p.next);
-  for (const client::member_spec& m : c.members)
-    if (p.refusal.empty()) {
-      node_id id;
-      p.refusal = plan_one(c, m, p.next, id);
-      if (p.refusal.empty()) p.refusal = set_traits(c.action, m, p.next.records.at(id));
-      if (p.refusal.empty() && !m.urls.empty()) p.next.records.at(id).urls = m.urls;
-    }
-  if (!p.refusal.empty()) return p;
-  p.error = request_errc::refused;
-  const auto holds_data = [&](node_id id) { return !p.next.records[id].witness; };
-  if (std::none_of(p.next.members.voters.begin(), p.next.members.voters.end(), holds_data) &&
-      !p.next.members.voters.empty())
-    p.refusal = "no voter that holds data would be left, only witnesses, which cannot lead";
-  else if (p.next.members.voters.empty())
-    p.refusal = "no voter would be left; to end a cluster, stop its nodes";
-  else if (std::string loss = discards_other_history(c, in_force_, &context_.outside.transport); !loss.empty())
-    std::tie(p.refusal, p.detail) = std::pair(std::move(loss), client::error_detail::force_discards_data);
-  else if (!c.force)
-    std::tie(p.refusal, p.detail) = std::pair(unsafe(p.next), client::error_detail::force_risks_majority);
-  return p;
+/// Applies the change to `next`, which begins as the members in force.
+std::optional<change_refusal> member_admin::plan(const client::member_change& c, roster& next) const {
+  if (c.members.empty()) return change_refusal{"no member is named"};
+  if (const auto excess = client::beyond_bounds(c)) return change_refusal{excess->message()};
+  forget_former_change(next);
+  for (const client::member_spec& m : c.members) {
+    node_id id;
+    if (auto no = plan_one(c, m, next, id)) return no;
+    if (auto no = set_traits(c.action, m, next.records.at(id))) return no;
+    if (!m.urls.empty()) next.records.at(id).urls = m.urls;
+  }
+  if (next.members.voters.empty())
+    return change_refusal{"no voter would be left; to end a cluster, stop its nodes", request_errc::refused};
+  if (std::ranges::all_of(next.members.voters, [&](node_id id) { return next.records[id].witness; }))
+    return change_refusal{"no voter that holds data would be left, only witnesses, which cannot lead",
+                          request_errc::refused};
+  if (auto no = discards_other_history(c, in_force_, &context_.outside.transport)) return no;
+  return c.force ? std::nullopt : unsafe(next);
 }
 
 void member_admin::change(const client::member_change& c, coro::time_point deadline, receiver done) {
@@ -256,10 +255,10 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
   if (under_way() || probe_)
     return done(refusal(request_errc::refused,
                         "another membership change is in progress: 'quorumd member list' shows when it is over"));
-  plan p = plan_of(c);
-  if (!p.refusal.empty()) return done(refusal(p.error, p.refusal, p.detail));
-  if (c.force || p.next.members.voters == in_force_.members.voters)
-    return propose(std::move(p.next), deadline, std::move(done));
+  roster next = in_force_;
+  if (const auto no = plan(c, next)) return done(refusal(no->error, no->text, no->detail));
+  if (c.force || next.members.voters == in_force_.members.voters)
+    return propose(std::move(next), deadline, std::move(done));
   incarnations_.repeat_own(); // a log without room for it has uncommitted entries, which show the same
   if (context_.core.commit() == context_.core.last_index())
     return done(refusal(request_errc::not_applied, "the leader is handing its leadership over"));
@@ -267,7 +266,7 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
   const coro::duration wait =
       std::min<coro::duration>((deadline - begun) / 4 * 3, std::chrono::seconds(client::serious_backlog_s));
   probe_ = probe{c,
-                 p.next.members.voters,
+                 next.members.voters,
                  std::move(done),
                  deadline,
                  begun + wait,
@@ -283,13 +282,13 @@ void member_admin::follow_probe(coro::time_point now_is) {
   if (const raft::soft_state soft = context_.core.soft(); soft.role != raft::role::leader || soft.term != probe_->term)
     return refuse(request_errc::not_leader, "only the leader changes the members");
   if (now_is >= probe_->deadline) return refuse(request_errc::timeout, "the time was up before the leader came to it");
-  plan p = plan_of(probe_->change);
-  if (!p.refusal.empty()) return refuse(p.error, p.refusal, p.detail);
-  if (const std::string why = unsafe(p.next, probe_->index); why.empty()) {
+  roster next = in_force_;
+  if (const auto no = plan(probe_->change, next)) return refuse(no->error, no->text, no->detail);
+  if (const auto risk = unsafe(next, probe_->index); !risk) {
     probe passed = *std::exchange(probe_, std::nullopt);
-    propose(std::move(p.next), passed.deadline, std::move(passed.done));
+    propose(std::move(next), passed.deadline, std::move(passed.done));
   } else if (now_is >= probe_->refused_at) {
-    refuse(request_errc::refused, why, client::error_detail::force_risks_majority);
+    refuse(risk->error, risk->text, risk->detail);
   }
 }
 

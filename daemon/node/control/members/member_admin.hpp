@@ -4,6 +4,7 @@
 #include "daemon/node/common/members/member_answer.hpp"
 #include "daemon/node/common/members/roster.hpp"
 #include "daemon/node/control/members/catch_up_rounds.hpp"
+#include "daemon/node/control/members/member_refusals.hpp"
 #include "daemon/node/raft/members/incarnation_recorder.hpp"
 
 #include "daemon/node/raft/members/member_tracker.hpp"
@@ -73,23 +74,17 @@ class member_admin {
     quorumd::term term;
     log_index index;
   };
-  /// The members after a requested change, or why it is refused.
-  struct plan {
-    std::string refusal;
-    wire::request_errc error = wire::request_errc::refused;
-    roster next;
-    client::error_detail detail = client::error_detail::none;
-  };
   [[nodiscard]] client::members_reply now() const { return members_.listed(members_.newest()); }
   [[nodiscard]] std::string lag_of(node_id learner) const;
-  [[nodiscard]] plan plan_of(const client::member_change& c) const;
-  [[nodiscard]] std::string plan_one(const client::member_change& c, const client::member_spec& m, roster& next,
-                                     node_id& id) const;
-  [[nodiscard]] std::string add(const std::string& name, const std::string& address, bool promote, roster& next) const;
-  [[nodiscard]] std::string replace(const client::member_change& c, const client::member_spec& m, node_id& id,
-                                    roster& next) const;
+  [[nodiscard]] std::optional<change_refusal> plan(const client::member_change& c, roster& next) const;
+  [[nodiscard]] std::optional<change_refusal> plan_one(const client::member_change& c, const client::member_spec& m,
+                                                       roster& next, node_id& id) const;
+  [[nodiscard]] std::optional<change_refusal> add(const std::string& name, const std::string& address, bool promote,
+                                                  roster& next) const;
+  [[nodiscard]] std::optional<change_refusal> replace(const client::member_change& c, const client::member_spec& m,
+                                                      node_id& id, roster& next) const;
   [[nodiscard]] incarnation data_seen_of(node_id id) const;
-  [[nodiscard]] std::string unsafe(const roster& next, log_index logged = {}) const;
+  [[nodiscard]] std::optional<change_refusal> unsafe(const roster& next, log_index logged = {}) const;
   void follow_probe(coro::time_point now);
   void propose(roster next, coro::time_point deadline, receiver done);
   [[nodiscard]] bool under_way() const;

@@ -56,8 +56,8 @@ void member_relay::ask(node_id member, const relayed_request& r, coro::time_poin
                        relayed_receiver done) {
   const auto remaining = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - now);
   const auto* change = std::get_if<client::member_change>(&r);
-  if (const std::string wrong = change == nullptr ? "" : client::beyond_bounds(*change); !wrong.empty())
-    return done(relay_error(request_errc::invalid, wrong)); // the leader could not read it
+  if (const auto excess = change == nullptr ? std::nullopt : client::beyond_bounds(*change))
+    return done(relay_error(request_errc::invalid, excess->message())); // the leader could not read it
   if (remaining.count() <= 0)
     return done(relay_error(request_errc::timeout, "the time was up before the other member was asked"));
   if (waiting_.size() >= waiting_max)

@@ -10,16 +10,17 @@ void membership_guard::check() {
   const membership& known = context_.state.members();
   // A removed member leaves by itself: see maintain().
   if (known.is_void(context_.options.self.incarnation) && raft::is_member(known.roster().members, context_.self()))
-    return context_.fatal.fatal(coro::fatal_cause::identity,
-                                "this node cannot go on: " +
-                                    known.objection(context_.self(), context_.options.self.incarnation).value());
+    return context_.fatal.fatal(
+        coro::fatal_cause::identity,
+        "this node cannot go on: " +
+            known.objection(context_.self(), context_.options.self.incarnation).value().message());
   for (auto& [id, p] : context_.peers) {
     if (!p.up || p.refused || !raft::is_member(known.roster().members, id)) continue;
     if (p.members_index > known.changed_at()) continue; // a change that this node does not know may have replaced it
     const auto objection = known.objection(id, p.incarnation);
     if (!objection) continue;
     p.refused = true;
-    streams_.refuse(id, *objection);
+    streams_.refuse(id, objection->message());
   }
 }
 

@@ -121,7 +121,7 @@ TEST_CASE("the data directory of a removed member is void once the change is ove
   CHECK(m.change(change_to(8, voting({1, 2}), named({1, 2, 3}))));
   CHECK(m.is_void(incarnation(30)));
   CHECK_FALSE(m.recorded(node_id(3)));
-  CHECK(m.objection(node_id(3), incarnation(30))->contains("--join"));
+  CHECK(m.objection(node_id(3), incarnation(30)).value().message().contains("--join"));
   CHECK_FALSE(m.roster().records.contains(node_id(3)));
 
   // If the member is added again, it may come with another directory, and then only with that one.
@@ -130,7 +130,7 @@ TEST_CASE("the data directory of a removed member is void once the change is ove
   CHECK_FALSE(m.recorded(node_id(3)));
   CHECK(m.record(membership::encode(node_id(3), incarnation(31))));
   CHECK(m.recorded(node_id(3)) == incarnation(31));
-  CHECK(m.objection(node_id(3), incarnation(32))->contains("quorumd member replace n3"));
+  CHECK(m.objection(node_id(3), incarnation(32)).value().message().contains("quorumd member replace n3"));
   membership copy;
   CHECK(copy.restore(m.encode()));
   CHECK(copy == m);

@@ -15,15 +15,15 @@ TEST_CASE("a timetable needs known time zones, and a member that can lead") {
     const client::member_spec asked{.name = "n1", .address = {}, .new_name = {}, .priority = {}, .timetable = text};
     return set_traits(client::member_action::update, asked, record);
   };
-  CHECK(set("07:00-19:00 Mars/Tharsis=80").contains("the time zone Mars/Tharsis is unknown"));
-  CHECK(set("at noon").starts_with("n1: expected [DAYS]"));
+  CHECK(set("07:00-19:00 Mars/Tharsis=80").value().text.contains("the time zone Mars/Tharsis is unknown"));
+  CHECK(set("at noon").value().text.starts_with("n1: expected [DAYS]"));
   CHECK(record.timetable.empty());
-  CHECK(set("07:00-19:00 UTC=80").empty());
+  CHECK_FALSE(set("07:00-19:00 UTC=80"));
   CHECK(decode_details(encode_details({{n1, record}}))->at(n1).timetable == "07:00-19:00 UTC=80");
-  CHECK(set("none").empty());
+  CHECK_FALSE(set("none"));
   CHECK(record == member_record{});
   record.witness = true;
-  CHECK(set("07:00-19:00 UTC=80").starts_with("n1 is a witness"));
+  CHECK(set("07:00-19:00 UTC=80").value().text.starts_with("n1 is a witness"));
 }
 
 TEST_CASE("a timetable that is longer than its member's record is refused") {
