@@ -170,8 +170,7 @@ std::string count_hint(std::string_view text) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (is_digit(text[i]))
       digits += text[i];
-    else if (std::string_view(",.'_ ").find(text[i]) == std::string_view::npos || digits.empty() ||
-             (text.size() - i) % 4 != 0)
+    else if (!std::string_view(",.'_ ").contains(text[i]) || digits.empty() || (text.size() - i) % 4 != 0)
       return {};
   }
   return digits.size() == text.size() ? "" : "write it without separators, as " + digits;

@@ -4,10 +4,10 @@
 #include "consensus/storage/wal_format.hpp"
 #include "consensus/types/crc32c.hpp"
 #include "consensus/types/hex.hpp"
+#include "consensus/types/number.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 #include <optional>
 #include <span>
@@ -52,11 +52,7 @@ std::optional<std::uint64_t> number(const std::map<std::string, std::string, std
                                     int base) {
   const auto it = values.find(key);
   if (it == values.end()) return std::nullopt;
-  std::uint64_t value = 0;
-  const char* end = it->second.data() + it->second.size();
-  const auto [stopped, e] = std::from_chars(it->second.data(), end, value, base);
-  if (e != std::errc() || stopped != end) return std::nullopt;
-  return value;
+  return parse_number(it->second, base);
 }
 
 result<identity> decode(const std::string& path, std::string_view text) {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <cstdio>
+#include <format>
 #include <span>
 #include <string_view>
 
@@ -118,9 +118,7 @@ void append(std::string& out, const client::reading& r, bool first) {
 } // namespace
 
 std::string prometheus_seconds(std::uint64_t ns) {
-  char text[32];
-  std::snprintf(text, sizeof text, "%.15g", static_cast<double>(ns) / 1e9);
-  return text;
+  return std::format("{:.15g}", static_cast<double>(ns) / 1e9);
 }
 
 std::string prometheus_text(const client::metrics_reply& m) {

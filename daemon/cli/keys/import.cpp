@@ -149,7 +149,7 @@ class importer {
 
   [[nodiscard]] bool has_room(const std::string& key) const {
     if (!failure_.empty()) return true; // the import has failed, so the next put is not sent
-    return keys_.size() < window_puts && bytes_ < window_bytes && cluster_session_.has_room() && keys_.count(key) == 0;
+    return keys_.size() < window_puts && bytes_ < window_bytes && cluster_session_.has_room() && !keys_.contains(key);
   }
 
   coro::task<void> put(std::string key, std::string value, client::client_session::turn turn) {

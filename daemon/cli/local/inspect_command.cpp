@@ -7,7 +7,7 @@
 #include "daemon/etcd_files/bolt_reader.hpp"
 #include "daemon/etcd_files/etcd_import.hpp"
 
-#include <cstdio>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -75,10 +75,8 @@ class finding_printer {
       path_ = found.path;
       out_ += path_ + "\n";
     }
-    char columns[64];
-    std::snprintf(columns, sizeof columns, "%12llu %9llu  %-8s  ", static_cast<unsigned long long>(found.offset),
-                  static_cast<unsigned long long>(found.bytes), name_of(found.kind));
-    out_ += columns + phrases::plain_line(found.text) + "\n";
+    out_ += std::format("{:12} {:9}  {:8}  {}\n", found.offset, found.bytes, name_of(found.kind),
+                        phrases::plain_line(found.text));
   }
 
   void flush() {

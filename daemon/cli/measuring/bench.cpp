@@ -9,6 +9,7 @@
 #include <array>
 #include <cstdio>
 #include <cstring>
+#include <format>
 #include <map>
 #include <memory>
 #include <stdexcept>
@@ -344,13 +345,12 @@ const char* name_of(bench_op op) {
 }
 
 std::string bench_text(const bench_options& o, const bench_result& r) {
-  char line[400];
   const auto us = [&](double q) { return microseconds(r.latency_ns.quantile(q)); };
-  std::snprintf(line, sizeof line,
-                "  %s operations a second, %.3f seconds\n"
-                "  latency in us: p50 %.1f  p90 %.1f  p99 %.1f  p99.9 %.1f  max %.1f\n",
-                grouped(static_cast<std::uint64_t>(r.ops_per_second())).c_str(), r.seconds, us(0.5), us(0.9), us(0.99),
-                us(0.999), microseconds(r.latency_ns.max()));
+  const std::string line =
+      std::format("  {} operations a second, {:.3f} seconds\n"
+                  "  latency in us: p50 {:.1f}  p90 {:.1f}  p99 {:.1f}  p99.9 {:.1f}  max {:.1f}\n",
+                  grouped(static_cast<std::uint64_t>(r.ops_per_second())), r.seconds, us(0.5), us(0.9), us(0.99),
+                  us(0.999), microseconds(r.latency_ns.max()));
   std::string out = std::string(name_of(o.op)) + ": " + counted(o.total, "operation") + " of " +
                     counted(o.value_size, "byte") + ", " + counted(o.clients, "client") + " over " +
                     counted(o.connections, "connection");

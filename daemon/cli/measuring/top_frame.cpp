@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <cstdio>
+#include <format>
 
 namespace quorumd::cli {
 namespace {
@@ -38,9 +38,7 @@ class course {
   [[nodiscard]] std::string cpu() const {
     const auto spent = static_cast<double>(reading_of(*n_.metrics, "process.cpu_ns")) -
                        static_cast<double>(reading_of(*earlier_, "process.cpu_ns"));
-    char text[32];
-    std::snprintf(text, sizeof text, "%.1f%%", seconds() <= 0 ? 0 : spent / (seconds() * 1e7));
-    return text;
+    return std::format("{:.1f}%", seconds() <= 0 ? 0 : spent / (seconds() * 1e7));
   }
   /// The lag of all loops together.
   [[nodiscard]] metrics::histogram lag() const {

@@ -1,8 +1,8 @@
 #include "daemon/replication/mirror/lease_copy.hpp"
 
 #include <algorithm>
+#include <format>
 #include <iterator>
-#include <sstream>
 
 namespace quorumd::mirror {
 namespace {
@@ -112,11 +112,9 @@ std::int64_t lease_copy::least_time_there() {
 }
 
 void lease_copy::refuse(std::int64_t id, const std::string& why) {
-  std::ostringstream text;
-  text << "the source's lease " << std::hex << id
-       << " cannot move, because the target has another lease with this id: " << why
-       << ". End one of the two leases, and run the mirror again";
-  throw failure(text.str());
+  throw failure(std::format("the source's lease {:x} cannot move, because the target has another lease with this id: "
+                            "{}. End one of the two leases, and run the mirror again",
+                            static_cast<std::uint64_t>(id), why));
 }
 
 void lease_copy::refuse_strangers(const lease_times& leases, bool is_shared) {

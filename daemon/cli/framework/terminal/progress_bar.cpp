@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -53,9 +54,7 @@ std::string progress_bar::render(std::string_view what, double share, std::uint6
                       grouped(static_cast<std::uint64_t>(std::max(per_second, 0.0))) + "/s";
   if (share >= 0) {
     share = std::min(share, 1.0);
-    char percent[16];
-    std::snprintf(percent, sizeof percent, "%3.0f%%  ", share * 100);
-    words.insert(0, percent);
+    words.insert(0, std::format("{:3.0f}%  ", share * 100));
     const std::size_t room = columns > words.size() + 3 ? columns - words.size() - 3 : 0;
     const std::size_t cells = std::min(room, bar_cells_max);
     if (cells >= bar_cells_min) {
