@@ -94,6 +94,7 @@ int run_shrink(const arguments& a) {
               " clients, %.3f of %.3f s, %" PRIu64 " of %" PRIu64 " events\n",
               r.runs, r.after.faults, r.before.faults, r.after.nodes, r.before.nodes, r.after.clients, r.before.clients,
               r.after.seconds, r.before.seconds, r.after.events, r.before.events);
+  if (!r.is_minimal) std::puts("the limit of runs has ended the search, so a smaller run may exist");
   std::printf("still: %s\n  replay: %s --trace\n", r.still.c_str(), replay_command(r.smallest).c_str());
   return 0;
 }

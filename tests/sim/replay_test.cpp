@@ -1,10 +1,12 @@
 #include "tests/sim/arguments.hpp"
 #include "tests/sim/explain.hpp"
+#include "tests/sim/fault_script.hpp"
 #include "tests/sim/shrink.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -148,21 +150,37 @@ TEST_CASE("complaints that differ only in numbers and operations are of one kind
   CHECK(kind_of_complaint("n1 is not up") != kind_of_complaint("n1 has not applied its log"));
 }
 
-// A failure caused by a deliberate bug is shrunk and replayed. A few runs are enough to leave out most of its faults.
-TEST_CASE("mutant: a failing run shrinks to one that fails in the same way") {
+// The number of faults that a failure needs depends on the seed. But the result must need each fault that it has.
+TEST_CASE("mutant: a failing run shrinks to a minimal one that fails in the same way") {
+  // The run has a process of its own, because a broken invariant would end this one.
+  const auto complaint_of = [](const run_spec& s) {
+    return shrink({.from = s, .runs_max = 1, .quiet = true}).complaint;
+  };
   shrink_result r;
   for (std::uint64_t seed = 1; seed <= 100 && r.complaint.empty(); ++seed) {
-    const auto shrink_within = [seed](std::size_t runs) {
-      return shrink({.from = {seed, "vote-without-log", {}}, .jobs = 2, .runs_max = runs, .quiet = true});
-    };
-    // A broken invariant would end this process in the replay below.
-    if (shrink_within(1).complaint.find("broken invariant") == std::string::npos) r = shrink_within(48);
+    const run_spec spec{seed, "vote-without-log", {}};
+    const std::string complaint = complaint_of(spec);
+    if (complaint.empty() || complaint.contains("broken invariant")) continue;
+    CHECK_FALSE(shrink({.from = spec, .runs_max = 2, .quiet = true}).is_minimal);
+    r = shrink({.from = spec, .jobs = 2, .runs_max = UINT64_MAX, .quiet = true});
   }
   REQUIRE_FALSE(r.complaint.empty());
-  CHECK(r.after.faults < r.before.faults / 2);
+  CHECK(r.is_minimal);
   const run_result again = run_again(r.smallest);
   CHECK(kind_of_complaint(again.complaint) == kind_of_complaint(r.complaint));
   CHECK(again.complaint == r.still);
+
+  const fault_script script({}, r.smallest.changed.without);
+  std::size_t needed = 0;
+  for (const fault& f : faults_of(r.smallest.seed, r.smallest.mutant)) {
+    if (f.number == 0 || script.leaves_out(f)) continue;
+    CAPTURE(f.number);
+    run_spec smaller = r.smallest;
+    smaller.changed.without.numbers.insert(f.number);
+    CHECK(kind_of_complaint(complaint_of(smaller)) != kind_of_complaint(r.complaint));
+    ++needed;
+  }
+  CHECK(needed == r.after.faults);
 }
 
 TEST_CASE("a run without a failure is not shrunk") {

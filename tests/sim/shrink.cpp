@@ -33,6 +33,7 @@ class shrinker {
     r.before = size();
     while (runs_ < options_.runs_max && everything()) {
     }
+    r.is_minimal = runs_ < options_.runs_max; // a pass that reaches the limit may have skipped candidates
     name_whole_kinds();
     r.smallest.changed = best_;
     r.still = seen_.complaint;
@@ -46,10 +47,11 @@ class shrinker {
 
   /// Tries once to leave out each part. Returns whether any could be left out.
   bool everything() {
+    // The faults come first. Leaving out other things gives another run, which may need other faults to fail.
     bool any = improve(without_the_late());
     any |= improve(without_kinds());
-    any |= improve(without_others());
     any |= single_faults();
+    any |= improve(without_others());
     any |= improve(smaller_load());
     any |= improve(shorter());
     any |= improve(plainer());

@@ -31,6 +31,7 @@ struct shrink_result {
   run_size before;
   run_size after;
   std::uint64_t runs = 0;
+  bool is_minimal = false; ///< false if the attempts ended before the search did
 };
 
 /// Searches for the smallest run with the same failure. It leaves out single faults (delta debugging), whole kinds of
