@@ -180,6 +180,7 @@ class Etcdctl(ClusterTest):
         healthy = run(self.words("endpoint", "health", "--cluster"), env=ENV)
         self.assertEqual((healthy.stdout + healthy.stderr).count("is healthy"), 3)
         self.assertEqual(len(self.ctl("endpoint", "hashkv", "--cluster").splitlines()), 3)
+        eventually(lambda: len({row.split(", ", 1)[1] for row in self.ctl("endpoint", "hashkv", "--cluster").splitlines()}) == 1)
         self.assertEqual(self.ctl("alarm", "list"), "")
         self.assertEqual(self.ctl("alarm", "disarm"), "")
         self.assertIn("Finished defragmenting etcd member", self.ctl("defrag", at=self.cluster.endpoints()))
