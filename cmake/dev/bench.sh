@@ -21,14 +21,14 @@ bench_runs() {
 
 # bench_rivals SCRIPT [ARGUMENT ...]
 bench_rivals() {
-  install_servers "${peer_packages[@]}"
+  install_packages "${peer_packages[@]}"
   bench_python "$1" build/release "${@:2}"
 }
 bench_report() {
   [[ " $* " == *" --no-run "* ]] || use_tuned
   bench_rivals report/report.py "$@"
 }
-bench_large() { install_servers etcd-server; bench_python peers/large.py build/release "$@"; }
+bench_large() { install_packages etcd-server; bench_python peers/large.py build/release "$@"; }
 bench_objects() {
   local programs=${KUBE_BIN:-build/kubernetes-1.34/bin}
   [ -x "$programs/kube-scheduler" ] || die "$programs has no kube-scheduler. Run ./dev kubernetes with micromamba, or set KUBE_BIN"

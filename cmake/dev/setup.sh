@@ -9,19 +9,20 @@ case $system in
   *) boost='' ;;
 esac
 
-packages=(lld-22 ninja-build ccache "libboost$boost-dev"
+packages=(lld ninja-build ccache "libboost$boost-dev"
   "libboost-json$boost-dev" "libboost-program-options$boost-dev" "libboost-url$boost-dev"
   capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev
   libfmt-dev doctest-dev libabsl-dev libxxhash-dev libzstd-dev liblz4-dev libnghttp2-dev libssl-dev libsodium-dev libprotobuf-dev
   protobuf-compiler libcrypt-dev zlib1g-dev libgoogle-perftools-dev google-perftools etcd-client tzdata iproute2
   e2fsprogs pkgconf dpkg-dev libflatbuffers-dev flatbuffers-compiler libminizip-dev libexpat1-dev python3)
-# For the presets that use cmake/clang.cmake.
-clang_packages=(clang-22 libclang-rt-22-dev llvm-22)
-test_packages=(age zstd curl jq openssl procps python3-cryptography python3-etcd3 python3-etcd3gw python3-jwt strace xfsprogs)
+# For the presets that use cmake/clang.cmake. Debian 12 has version 22 only in its security suite.
+clang_packages=(clang-22 libclang-rt-22-dev lld-22 llvm-22)
+test_packages=(age zstd curl etcd-server jq openssl procps python3-cryptography python3-etcd3 python3-etcd3gw python3-jwt strace
+  xfsprogs)
 # Other versions of clang-format and clang-tidy judge differently. So do those of mypy, so the linters need Debian 12.
 lint_packages=(clang-format-22 clang-tidy-22 shellcheck pyflakes3 mypy)
 # Real clients and their dependencies. Without them, the tests in tests/clients are skipped.
-client_packages=("${test_packages[@]}" chromium etcd-server golang-go golang-etcd-server-dev libgrpc++-dev nghttp2-client
+client_packages=("${test_packages[@]}" chromium golang-go golang-etcd-server-dev libgrpc++-dev nghttp2-client
   patroni postgresql prometheus vde-wirefilter vdeplug python3-yaml containerd containernetworking-plugins iptables runc
   fish zsh)
 # The rivals of ./dev bench peers, and the clients of the benchmarks.
@@ -35,8 +36,9 @@ cmd_setup() {
   if [ -n "$boost" ]; then install_packages "${packages[@]}"; else check_programs; fi
   case ${1:-} in
     '') ;;
-    etcd) install_servers etcd-server ;;
-    ci) install_servers etcd-server prometheus systemd ;; # with promtool and systemd-analyze, ./dev test skips nothing
+    etcd) install_packages etcd-server ;;
+    # With promtool and systemd-analyze, ./dev test skips nothing.
+    ci) install_packages "${test_packages[@]}" "${clang_packages[@]}" prometheus systemd ;;
     clients) setup_clients ;;
     *) die "setup $1: expected nothing, 'etcd', 'ci' or 'clients'" ;;
   esac
@@ -64,7 +66,7 @@ check_programs() {
 
 setup_clients() {
   require Node.js 26 node --version
-  install_servers "${client_packages[@]}"
+  install_packages "${client_packages[@]}"
   command -v micromamba >/dev/null || return 0
   from_conda minio minio minio-server
   from_conda helm helm kubernetes-helm
@@ -77,36 +79,55 @@ from_conda() {
   [ -x "build/$1/bin/$2" ] || micromamba create -y -p "$PWD/build/$1" --override-channels -c conda-forge "${@:3}"
 }
 
-# policy-rc.d prevents the packages from starting their services, such as PostgreSQL and etcd.
-install_servers() {
-  local policy=/usr/sbin/policy-rc.d
-  if [ -e $policy ] || [ "$EUID" -ne 0 ] || [ -z "$boost" ]; then
-    install_packages "$@"
-    return
-  fi
-  printf '#!/bin/sh\nexit 101\n' >$policy
-  chmod +x $policy
-  trap 'rm -f /usr/sbin/policy-rc.d' EXIT
-  install_packages "$@"
-  rm -f $policy
-  trap - EXIT
+is_installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null || true)" = installed ]; }
+
+as_root() {
+  if [ "$EUID" -eq 0 ]; then "$@"; else sudo "$@"; fi
 }
 
+# The packages that would start a server, and its unit.
+declare -A server_units=([etcd-server]=etcd [containerd]=containerd [patroni]=patroni [postgresql]=postgresql [prometheus]=prometheus)
+policy_file=/usr/sbin/policy-rc.d
+
+# The servers that it installs do not start, neither now nor at the next boot.
 install_packages() {
-  local missing=() package as_root=()
+  local missing=() units=() package said
   [ -n "$boost" ] || { say "This also needs what Debian has in these packages: $*"; return; }
   for package in "$@"; do
-    [ "$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null || true)" = installed ] || missing+=("$package")
+    ! is_installed "$package" || continue
+    missing+=("$package")
+    [ -z "${server_units[$package]:-}" ] || units+=("${server_units[$package]}")
   done
   [ ${#missing[@]} -gt 0 ] || return 0
-  if [ "$EUID" -ne 0 ]; then
-    command -v sudo >/dev/null || die "run as root: apt-get install ${missing[*]}"
-    as_root=(sudo)
-  fi
+  [ "$EUID" -eq 0 ] || command -v sudo >/dev/null || die "run as root: apt-get install ${missing[*]}"
   say "Installing ${missing[*]}"
-  "${as_root[@]}" apt-get update -qq
-  # --no-remove: Boost 1.81 conflicts with Debian's default 1.74, which this script must not remove.
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
-    apt-get install -y -qq --no-install-recommends --no-remove "${missing[@]}" >/dev/null ||
-    die "apt-get could not install: ${missing[*]} (on Debian 12, remove libboost-dev 1.74 if it is installed)"
+  as_root apt-get update -qq || die "apt-get update failed, so these packages are still missing: ${missing[*]}"
+  said=$(
+    if [[ ${#units[@]} -gt 0 && ! -e $policy_file ]]; then
+      trap 'as_root rm -f "$policy_file"' EXIT
+      printf '#!/bin/sh\nexit 101\n' | as_root install -m 755 /dev/stdin "$policy_file" || exit
+    fi
+    # --no-remove: Boost 1.81 conflicts with Debian's default 1.74, which this script must not remove.
+    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends --no-remove "${missing[@]}" 2>&1
+  ) || die "$(tail -n 15 <<<"$said")"$'\n'"apt-get failed. $(apt_advice "${missing[@]}")"
+  if [ ${#units[@]} -gt 0 ] && command -v systemctl >/dev/null; then
+    as_root systemctl --quiet disable "${units[@]}" 2>/dev/null || say "These may start at the next boot: ${units[*]}"
+  fi
+}
+
+# apt_advice PACKAGE ...: the cause of a failure to install them, if it is a known one.
+apt_advice() {
+  local package unknown=()
+  for package in "$@"; do
+    [[ $(LC_ALL=C apt-cache policy "$package") == *'Candidate: '[0-9]* ]] || unknown+=("$package")
+  done
+  if [[ "${unknown[*]}" == *-22* && $system = debian-12 ]]; then
+    echo "Its sources lack ${unknown[*]}. Add the suite bookworm-security, which has LLVM 22"
+  elif [ ${#unknown[@]} -gt 0 ]; then
+    echo "Its sources lack ${unknown[*]}"
+  elif [[ $* == *libboost* ]] && is_installed libboost1.74-dev; then
+    echo "Boost $boost conflicts with libboost1.74-dev: remove that package"
+  else
+    echo "The lines above give the cause. It was to install: $*"
+  fi
 }
