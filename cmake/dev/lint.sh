@@ -26,7 +26,7 @@ check_types() {
     mypy --strict --ignore-missing-imports --no-error-summary --cache-dir build/types/mypy docs/examples/python &&
     mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports --no-error-summary \
       --cache-dir build/types/mypy tests/bench/sites.py tests/bench/hotstuff.py tests/bench/keyspaces*.py tests/mutants/patches &&
-    mypy --strict --scripts-are-modules --no-error-summary --cache-dir build/types/mypy packaging/sbom tests/resume &&
+    mypy --strict --scripts-are-modules --no-error-summary --cache-dir build/types/mypy packaging/sbom &&
     MYPYPATH=tests/bench mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports \
       --no-error-summary --cache-dir build/types/mypy-peers tests/bench/peers/large*.py tests/bench/peers/archive.py &&
     MYPYPATH=tests/clients:tests/soak mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports \
@@ -59,37 +59,40 @@ cmd_lint() {
   [ ${#failed[@]} -eq 0 ] || die "lint: errors in ${failed[*]}"
 }
 
-# The product's sources that still exist, the most recently changed one first. A commit without a parent has no changes.
-recent_sources() {
-  local file
-  git log -50 --min-parents=1 --format= --name-only -- '*.cpp' ':!tests' ':!cmake' | awk 'NF && !seen[$0]++' |
-    while read -r file; do [ ! -e "$file" ] || echo "$file"; done
+# The sources that clang-tidy checks: the product, and the tests that are younger than its rules.
+tidy_sources() {
+  local since=ad7e6db
+  git ls-files '*.cpp' ':!tests' ':!cmake'
+  git cat-file -e "$since^{commit}" 2>/dev/null || { left_out "clang-tidy on tests. Run: git fetch --unshallow"; return; }
+  git diff --name-only --no-renames --diff-filter=A $since -- 'tests/*.cpp'
 }
 
-# The sources that are new since clang-tidy checks tests too.
-new_sources() {
-  local since=ad7e6db
-  git cat-file -e "$since^{commit}" 2>/dev/null || { left_out "clang-tidy on new sources. Run: git fetch --unshallow"; return; }
-  git diff --name-only --no-renames --diff-filter=A $since -- '*.cpp'
+# Reads sources, and prints those that the last 30 commits touch: first the new ones, and each kind from the newest on.
+# A commit without a parent has no changes.
+recent_ones() {
+  awk 'FILENAME == "-" { checked[$0]; next } $0 in checked && !seen[$0]++' - <(
+    git log -30 --min-parents=1 --format= --name-status | awk '$1 == "A" { print $NF }'
+    git log -30 --min-parents=1 --format= --name-only)
 }
 
 # clang-tidy needs the commands of a debug build with clang, and the generated headers, but nothing compiled.
 cmd_tidy() {
-  local files=("$@") older=() generated new status=0
+  local files=("$@") sources options=() generated deadline=''
   cmd_setup
   setup_linters
-  case ${1:-} in
-    '') new=$(new_sources)
-        mapfile -t files < <(git ls-files '*.cpp' ':!tests' ':!cmake'; printf '%s' "$new") ;;
-    --recent) mapfile -t files < <(new_sources)
-              mapfile -t older < <(recent_sources | sed -n 1,8p | grep -vxFf <(printf '%s\n' "${files[@]}")) ;;
-  esac
-  [ $((${#files[@]} + ${#older[@]})) -gt 0 ] || return 0
+  if [[ ${1:-} =~ ^(--recent)?$ ]]; then
+    sources=$(tidy_sources)
+    if [ $# -gt 0 ]; then
+      [[ ${2:-0} =~ ^[0-9]+$ ]] || die "tidy --recent $2: expected seconds"
+      deadline=$((SECONDS + ${2:-300}))
+      sources=$(recent_ones <<<"$sources")
+    fi
+    mapfile -t files < <(printf '%s' "$sources")
+  fi
+  [ ${#files[@]} -gt 0 ] || { say "No recent commit touches a source that clang-tidy checks"; return; }
   build_type tidy build.ninja
   mapfile -t generated < <(ninja -C build/tidy -t targets all | sed -nE 's/^([^/].*(\.capnp|\.pb|_generated)\.h): .*/\1/p')
   build_type tidy "${generated[@]}"
-  tests/tidy/batches clang-tidy-22 build/tidy "$(jobs_max)" "${files[@]}" || status=1
-  # These differ from commit to commit. In the batches of the new sources, they would invalidate the cached results.
-  [ ${#older[@]} -eq 0 ] || tests/tidy/batches clang-tidy-22 build/tidy "$(jobs_max)" "${older[@]}" || status=1
-  [ $status -eq 0 ] || die "clang-tidy found errors"
+  [ -z "$deadline" ] || options=(--within $((deadline > SECONDS ? deadline - SECONDS : 0)))
+  tests/tidy/batches "${options[@]}" clang-tidy-22 build/tidy "$(jobs_max)" "${files[@]}" || die "clang-tidy found errors"
 }

@@ -3,6 +3,7 @@
 version() { sed -n 's/^project(quorumd VERSION \([0-9.]*\).*/\1/p' CMakeLists.txt; }
 commit() { git describe --always '--exclude=*' --abbrev=12 --dirty=-modified 2>/dev/null || true; }
 
+# shellcheck disable=SC2120 # the dispatcher passes the arguments
 cmd_package() {
   [[ $* =~ ^(--check)?$ ]] || die "package $*: expected nothing or --check"
   [ "$system" = debian-12 ] || die "packages are built on Debian 12, so that they run there and on later systems"

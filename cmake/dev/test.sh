@@ -1,17 +1,27 @@
 # ./dev test, sim, soak, explore, timing, fuzz, upgrade and kubernetes.
 
 # run_ctest TYPE [CTEST OPTIONS]: without a terminal it omits tests that passed. With FORBID_SKIPS, a skipped test fails.
+# If `durations` names a file, each test's seconds and name are appended to it.
+durations=''
 run_ctest() {
-  local type=$1 report=$PWD/build/$1/results.xml
+  local type=$1 report=$PWD/build/$1/results.xml status=0
   shift
+  rm -f "$report"
   if quiet; then
     ctest --preset "$type" -j "$(nproc)" --output-junit "$report" "$@" |
-      grep -vE '^ +Start +[0-9]+:|^ *[0-9]+/[0-9]+ +Test +#.* Passed ' || return
+      grep -vE '^ +Start +[0-9]+:|^ *[0-9]+/[0-9]+ +Test +#.* Passed ' || status=$?
   else
-    ctest --preset "$type" --progress -j "$(nproc)" --output-junit "$report" "$@" || return
+    ctest --preset "$type" --progress -j "$(nproc)" --output-junit "$report" "$@" || status=$?
   fi
+  [[ -z $durations || ! -e $report ]] ||
+    sed -nE 's/^\s*<testcase name="([^"]*)".* time="([^"]*)".*/\2\t\1/p' "$report" >>"$durations"
+  [ $status -eq 0 ] || return $status
   [ -z "${FORBID_SKIPS:-}" ] || cmake/refuse_skips "$report"
 }
+
+# run_clusters CTEST OPTIONS: a CPU has three slots, and tests/weights.cmake says which tests take more than one.
+run_clusters() { run_ctest release -j $((3 * $(nproc))) --no-tests=error "$@"; }
+run_units() { run_ctest release --no-tests=error -LE '^(long|quick)$'; }
 
 # Tests of whole clusters mostly wait, so the other tests compile meanwhile, at the lowest priority.
 test_quick() {
@@ -21,13 +31,13 @@ test_quick() {
   chrt --idle 0 ./dev build all >build/release/build.log 2>&1 &
   builder=$!
   stage "Testing one whole cluster for each feature"
-  run_ctest release -L '^quick$' || failed+=(clusters)
+  run_clusters -L '^quick$' || failed+=(clusters)
   stage "Building the other tests"
   follow_build $builder build/release/build.log || die "the build of the tests failed"
   stage "Testing units and the simulator"
-  run_ctest release -LE '^(long|quick)$' || failed+=(units)
+  run_units || failed+=(units)
   [ ${#failed[@]} -eq 0 ] || die "tests failed in: ${failed[*]}"
-  say "Left out, for ./dev test --all: the sanitizers, the deliberate bugs, the check of the package, and these tests"
+  say "Left out, for ./dev gate and ./dev search: the package, the upgrade, the sanitizers, the deliberate bugs, and these tests"
   ctest --test-dir build/release -N -L '^long$' 2>/dev/null | sed -nE 's/^ *Test +#[0-9]+: //; T; s/_NOT_BUILT//; p' |
     awk -F / '/ / { cases[$1]++; next } { printf "%s ", $0 }
               END { for (c in cases) printf "\n%d further cases of %s", cases[c], c; print "" }' | fold -s -w 120 >&2
@@ -48,6 +58,7 @@ test_mutants() {
 test_recent() {
   local deadline=$((SECONDS + $1)) type options programs target status ran=() left=() failed=()
   for type in asan-quick tsan-quick; do
+    [ $SECONDS -lt $deadline ] || { left+=("$type"); continue; }
     options=()
     [ $type = asan-quick ] || options=(--pool)
     build_type $type build.ninja
@@ -74,51 +85,6 @@ test_recent() {
   [ ${#failed[@]} -eq 0 ] || die "tests failed in: ${failed[*]}"
 }
 
-# Unit tests run in the builds with sanitizers only. Tests of whole clusters mostly wait, so those builds compile
-# meanwhile, at the lowest priority. --suites omits the package and the upgrades, which are steps of their own in a release.
-test_everything() {
-  local failed=() builder commit
-  setup_clients
-  tests/resume begin
-  build_type release all long_tests
-  chrt --idle 0 sh -c "./dev build --type asan && ./dev build --type tsan pool_tests &&
-                       ./dev build --type recording ${recorders[*]}" >build/sanitizers.log 2>&1 &
-  builder=$!
-  stage "Testing whole clusters and real clients"
-  tests/resume ctest build/release -L '^cluster$' || failed+=(clusters)
-  stage "Testing the simulator, and what a sanitizer would slow down"
-  tests/resume ctest build/release -LE '^(unit|fuzz|cluster|part)$' || failed+=(release)
-  stage "Building with sanitizers"
-  follow_build $builder build/sanitizers.log || die "the builds with sanitizers failed"
-  stage "Testing asan: all other tests"
-  tests/resume ctest build/asan -LE '^(cluster|heavy)$' || failed+=(asan)
-  stage "Testing tsan: tests with several threads"
-  tests/resume ctest build/tsan -L '^pool$' || failed+=(tsan)
-  stage "Testing that the deliberate bugs are found"
-  tests/resume run ./dev test --mutants || failed+=(mutants)
-  if [ "$1" = --all ]; then
-    stage "Testing the package and upgrades"
-    [ "$system" != debian-12 ] || tests/resume run ./dev package --check || failed+=(package)
-    for commit in "${released[@]}"; do tests/resume run ./dev upgrade "$commit" || failed+=("upgrade:$commit"); done
-  fi
-  slowest release asan tsan
-  [ ${#failed[@]} -eq 0 ] || die "tests failed in: ${failed[*]}"
-  tests/resume end
-  stage "Every test passed"
-}
-
-# slowest TYPE ...: the slowest steps of these builds and their slowest tests, in seconds.
-slowest() {
-  local type
-  say "The slowest steps and tests, in seconds"
-  for type in "$@"; do
-    awk -v type="$type" 'NF == 5 { printf "%6.0f  %s build: %s\n", ($2 - $1) / 1000, type, $4 }' "build/$type/.ninja_log" |
-      sort -rn | sed -n 1,8p
-    awk -v type="$type" '$NF + 0 > 0 && $NF < 10000 && NF > 2 { s = $NF; NF -= 2; printf "%6.0f  %s test: %s\n", s, type, $0 }' \
-      "build/$type/Testing/Temporary/CTestCostData.txt" | sort -rn | sed -n 1,8p
-  done
-}
-
 cmd_test() {
   local type=release rest=() name="" targets=()
   cmd_setup
@@ -127,7 +93,7 @@ cmd_test() {
     --recent) [[ ${2:-0} =~ ^[0-9]+$ ]] || die "test --recent $2: expected seconds"
               test_recent "${2:-86400}"; return ;;
     --mutants) test_mutants "${@:2}"; return ;;
-    --all | --suites) test_everything "$1"; return ;;
+    --all) die "test --all: ./dev gate and ./dev search run every test" ;;
   esac
   while [ $# -gt 0 ]; do
     case $1 in
@@ -176,7 +142,7 @@ cmd_sim() {
 }
 
 cmd_soak() {
-  cmd_setup etcd
+  cmd_setup
   install_packages "${test_packages[@]}"
   [[ -n ${QUORUMD_BIN:-} || " $* " == *" --program"[\ =]* ]] || build_type release quorumd
   exec /usr/bin/python3 -W ignore -B tests/soak/soak.py "$@"
@@ -214,35 +180,39 @@ cmd_fuzz() {
   [ ${#failed[@]} -eq 0 ] || die "fuzz: ${failed[*]} failed; add the input from build/fuzz/found to tests/fuzz/corpus"
 }
 
-# Clusters roll forward from 0.5.0 and 0.7.0. The other formats in docs/disk-format.md have fixtures.
-released=(411709e7bbde 7bfdd5317653)
+# 0.8.0, the oldest peer. The earlier formats in docs/disk-format.md have fixtures.
+oldest_peer=8c3b5831
+old_program=$PWD/build/old/$oldest_peer/build/quorumd
 
-# build_old COMMIT: builds build/old/COMMIT with its own ./dev. That installs Debian's clang and CMake beside today's
-# tools, and removes no package.
+# Optimizing would take most of the time, and the build type None has no such options.
 build_old() {
-  local path=$PATH
-  [ -d "build/old/$1" ] || git worktree add --force --detach "build/old/$1" "$1" >/dev/null
-  ! grep -q '^cmake_minimum_required(VERSION 3' "build/old/$1/CMakeLists.txt" || path=/usr/bin:$PATH # Debian's CMake
-  # Optimizing would take most of this test's time. ccache does not see clang's variable, so it must keep nothing.
-  (cd "build/old/$1" && PATH=$path CCACHE_DISABLE=1 CCC_OVERRIDE_OPTIONS='#O0 x-g1' ./dev build quorumd)
+  local sources=build/old/$oldest_peer
+  [ ! -x "$old_program" ] || return 0
+  git cat-file -e "$oldest_peer^{commit}" || die "commit $oldest_peer is missing: a shallow clone needs 'git fetch --unshallow'"
+  say "Building $sources"
+  rm -rf "$sources"
+  git clone -q --shared --no-checkout . "$sources"
+  git -C "$sources" checkout -q --detach $oldest_peer
+  cmake -S "$sources" -B "$sources/build" -G Ninja -DCMAKE_BUILD_TYPE=None >/dev/null
+  NINJA_STATUS='[%f/%t after %e s] ' ninja -C "$sources/build" -j "$(jobs_max)" quorumd | thin_progress
 }
 
 cmd_upgrade() {
-  local name commit
+  local old=${QUORUMD_OLD_PROGRAM:-} failed=()
+  [ $# -eq 0 ] || die "upgrade $*: expected nothing. QUORUMD_OLD_PROGRAM may name another program than that of $oldest_peer"
+  [[ -z $old || -f $old && -x $old ]] || die "upgrade: QUORUMD_OLD_PROGRAM=$old is not a program"
+  unset QUORUMD_OLD_PROGRAM # quorumd would refuse it as an unknown setting
   cmd_setup
   install_packages "${test_packages[@]}"
   build_type release quorumd test_cluster
-  for name in "${@:-${released[@]}}"; do
-    commit=$(git rev-parse --verify --quiet "$name^{commit}") ||
-      die "upgrade: commit $name is missing: a shallow clone needs 'git fetch --unshallow'"
-    export QUORUMD_OLD_PROGRAM=$PWD/build/old/$commit/build/release/quorumd QUORUMD_BIN=$PWD/build/release/quorumd
-    [ -x "$QUORUMD_OLD_PROGRAM" ] || build_old "$commit"
-    say "Upgrading from $(git log -1 --format='%h %s' "$commit")"
-    build/release/tests/cluster/test_cluster --source-file='*upgrade_test*'
-    git merge-base --is-ancestor 411709e7bbde "$commit" || continue # 0.5.0 has keyspaces, sites and HotStuff
-    /usr/bin/python3 -W ignore -B tests/clients/upgrade_test.py
-    /usr/bin/python3 -W ignore -B tests/clients/runbooks_test.py Upgrades
-  done
+  [ -n "$old" ] || build_old
+  old=$(readlink -f "${old:-$old_program}")
+  say "Upgrading from $("$old" version | sed -n 1p)"
+  export QUORUMD_OLD_PROGRAM=$old QUORUMD_BIN=$PWD/build/release/quorumd
+  build/release/tests/cluster/test_cluster --source-file='*upgrade_test*' || failed+=(cluster/upgrade)
+  /usr/bin/python3 -W ignore -B tests/clients/upgrade_test.py || failed+=(clients/upgrade)
+  /usr/bin/python3 -W ignore -B tests/clients/runbooks_test.py Upgrades || failed+=(clients/runbooks)
+  [ ${#failed[@]} -eq 0 ] || die "the upgrade failed in: ${failed[*]}"
 }
 
 cmd_kubernetes() {

@@ -16,15 +16,9 @@ foreach(client advice advisories as_etcd certificates console differential etcd3
                starts strangers system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
-    LABELS "cluster;long" TIMEOUT 300 SKIP_RETURN_CODE 77
+    LABELS "cluster;long" TIMEOUT 1200 SKIP_RETURN_CODE 77
     ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>;GRPCPP_CLIENT=${CMAKE_CURRENT_BINARY_DIR}/grpcpp_client;RECIPES=${CMAKE_CURRENT_BINARY_DIR}/recipes")
 endforeach()
-# These need time on a busy machine.
-set_tests_properties(clients/as_etcd clients/backups clients/console clients/hotstuff clients/mirror clients/mirror_random
-  clients/mirror_switch clients/mirror_unfinished clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations
-  clients/takeover clients/archive clients/archive_rollback clients/runbooks clients/standby clients/starts
-  PROPERTIES TIMEOUT 900)
-set_tests_properties(clients/archive_s3_mocks clients/hotstuff_uplinks clients/leadership PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/helm PROPERTIES TIMEOUT 2400)
 if(NOT QUORUMD_SANITIZE)
   set_property(TEST clients/advice clients/archive clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
@@ -35,7 +29,7 @@ if(QUORUMD_SANITIZE STREQUAL "tsan")
   add_dependencies(pool_tests quorumd)
 endif()
 
-# ./dev test runs single cases of these programs. ./dev test --all omits the label `part`.
+# ./dev test runs single cases of these programs. ./dev gate runs the whole programs instead.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ../quick_tests.txt)
 file(STRINGS ../quick_tests.txt parts REGEX "^clients/")
 foreach(part ${parts})
@@ -47,17 +41,20 @@ foreach(part ${parts})
     ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>;RECIPES=${CMAKE_CURRENT_BINARY_DIR}/recipes")
 endforeach()
 
+# The programs that these tests need besides quorumd.
+add_custom_target(client_tests)
+add_dependencies(long_tests client_tests)
 foreach(name settings lock election discovery unknown)
   add_executable(recipe_${name} EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/docs/examples/cpp/${name}.cpp)
   set_target_properties(recipe_${name} PROPERTIES OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY recipes)
   target_compile_options(recipe_${name} PRIVATE -O0 -Wall -Wextra ${werror})
   target_link_libraries(recipe_${name} PRIVATE quorumd::client)
-  add_dependencies(long_tests recipe_${name})
+  add_dependencies(client_tests recipe_${name})
 endforeach()
 add_executable(library_shell EXCLUDE_FROM_ALL library_shell.cpp)
 set_target_properties(library_shell PROPERTIES RUNTIME_OUTPUT_DIRECTORY recipes)
 target_link_libraries(library_shell PRIVATE quorumd::client)
-add_dependencies(long_tests library_shell)
+add_dependencies(client_tests library_shell)
 foreach(way package fetched)
   add_test(NAME clients/library_${way}
     COMMAND ${PROJECT_SOURCE_DIR}/packaging/library/outside_test ${way} ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
@@ -70,5 +67,5 @@ if(GRPCPP_FOUND)
   add_executable(grpcpp_client EXCLUDE_FROM_ALL grpcpp_client.cpp)
   target_link_libraries(grpcpp_client PRIVATE quorumd_flags quorumd_etcd_messages)
   target_link_libraries(grpcpp_client PRIVATE PkgConfig::GRPCPP)
-  add_dependencies(long_tests grpcpp_client)
+  add_dependencies(client_tests grpcpp_client)
 endif()
