@@ -17,9 +17,10 @@ from capnp_codec import Struct
 from cluster import QUORUMD
 from draws import Draws
 from etcd_api import Channel, Message
+from judges import Failure
 from members import DIES_WITH_PARENT
 from plan import Keyspace
-from refusals import TRANSIENT, Kind, Refused
+from refusals import NEED_A_CAUSE, TRANSIENT, UNAVAILABLE, Kind, Refused
 from situation import SPACE_PATIENCE_S, Abandoned, Situation
 from translation import Fields
 
@@ -78,9 +79,11 @@ class Client:
         self.tls = ssl.create_default_context(cadata=self.ca.decode()) if self.ca else None
         self._channels: dict[int, Channel] = {}
         self._connections: dict[int, native.Connection] = {}
+        self._closed_at = time.monotonic()  # no connection is older
 
     def close(self) -> None:
         """Further requests dial again."""
+        self._closed_at = time.monotonic()
         while self._channels:
             self._channels.popitem()[1].close()
         while self._connections:
@@ -158,7 +161,7 @@ class Client:
         patience, space_patience = self.situation.patience(), self.situation.patience(SPACE_PATIENCE_S)
         at, failures = self.member(), 0
         while True:
-            was_calm = self.situation.calm_since is not None
+            was_calm, began = self.situation.calm_since is not None, time.monotonic()
             try:
                 answer = attempt(at)
                 self.situation.tally[what] += 1
@@ -166,12 +169,12 @@ class Client:
             except Refused as refusal:
                 if refusal.kind in accepted:
                     return None
-                self.judge(what, refusal)
+                self.judge(what, refusal, at, began)
                 if refusal.kind is Kind.NO_SPACE and space_patience():
                     raise self._stays_full(at) from None
                 if patience():
                     raise self.situation.abandon(f"{what} fails after the load: {refusal}", f"at n{at + 1}") from None
-                if was_calm and refusal.kind is Kind.UNAVAILABLE and self.members.runs(at) and self._is_idle(at):
+                if was_calm and refusal.kind in UNAVAILABLE and self.members.runs(at) and self._is_idle(at):
                     failures += 1
                     if failures == FAILURES_MOST:
                         self.situation.report(f"{what} fails at a member that serves others", f"n{at + 1}: {refusal}")
@@ -202,17 +205,20 @@ class Client:
         alarms = self.members.admin(self.member(), "--keyspace", self.store.name, "alarm", "list").stdout.strip()[:600]
         return f"{alarms}\nfree MiB: " + " ".join(str(volume.free_bytes() >> 20) for volume in self.members.volumes)
 
-    def judge(self, what: str, refusal: Refused) -> None:
-        """Raises EpisodeOver unless it is worth repeating the request."""
+    def judge(self, what: str, refusal: Refused, at: int, began: float) -> None:
+        """Judges an attempt at that member. Raises EpisodeOver unless it is worth repeating the request."""
         situation, now = self.situation, time.monotonic()
         if situation.abandoned:
             raise Abandoned()
         if refusal.kind not in TRANSIENT or refusal.kind is Kind.OVERLOADED and situation.quiet:
             situation.report(f"{what} is refused within the limits: {refusal}", f"in {self.store.name}")
             raise EpisodeOver()
+        if refusal.kind in NEED_A_CAUSE:
+            failure = Failure(refusal.kind, at, min(self._closed_at, began), began, refusal.time)
+            situation.failures.append((what, str(refusal), failure))
         if refusal.kind is Kind.TOKEN:
             self.store.tokens.pop(self.user, None)
-        if refusal.kind in (Kind.TOKEN, Kind.UNAVAILABLE):
+        if refusal.kind in (Kind.TOKEN, *UNAVAILABLE):
             self.close()  # an idle channel of gRPC takes seconds to notice that its member is back
         if refusal.kind is Kind.NO_SPACE and situation.loading():
             keys_fit = now > situation.store_was_overfilled + EXCUSE_S and self.members.keys_fit(self.member())
@@ -280,12 +286,13 @@ class Client:
             if not self.situation.loading():
                 raise EpisodeOver()
             refused: dict[Kind, Refused] = {}
+            at, began = self.member(), time.monotonic()
             try:
-                self.send_all(self.member(), method, ((n, make(n - 1)) for n in sorted(pending) if not refused), width, natively, take)
+                self.send_all(at, method, ((n, make(n - 1)) for n in sorted(pending) if not refused), width, natively, take)
             except Refused as failure:
                 refused[failure.kind] = failure
             for refusal in refused.values():
-                self.judge(what, refusal)
+                self.judge(what, refusal, at, began)
                 self.situation.sleep(0.05)
 
 

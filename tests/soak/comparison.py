@@ -77,7 +77,7 @@ def is_reference(answer: Any) -> bool:
     """etcd's own answer is useless if the machine was too slow for it, or if one of its watches lacks an event."""
     events = answer[0] if isinstance(answer, tuple) else answer
     refusal = refusal_in(answer)
-    return not (isinstance(events, dict) and "missing" in events or refusal and refusal.kind is Kind.UNAVAILABLE)
+    return not (isinstance(events, dict) and "missing" in events or refusal and refusal.kind in refusals.UNAVAILABLE)
 
 
 class Comparison:
@@ -139,7 +139,7 @@ class Comparison:
                 self._situation.tally[f"answers over {route} that equal etcd's"] += 1
                 return True
             refusal = refusal_in(answer)
-            if not refusal or refusal.kind is not Kind.UNAVAILABLE:
+            if not refusal or refusal.kind not in refusals.UNAVAILABLE:
                 break
             if step["do"] not in READS or not self._situation.wait_for(lambda: self._client.members.serves(at)):
                 return False  # an election; the outcome is unknown
@@ -149,6 +149,6 @@ class Comparison:
         self._situation.report(f"`{step['do']}` over {route} differs from etcd: {what}",
                                f"n{at + 1}: {outline(step)[:1000]}\netcd:    {as_text(expected)[:600]}\n"
                                f"quorumd: {as_text(answer)[:600]}")
-        if refusal and refusal.kind is Kind.UNAVAILABLE:
+        if refusal and refusal.kind in refusals.UNAVAILABLE:
             raise EpisodeOver()
         return step["do"] in READS

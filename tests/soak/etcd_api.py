@@ -81,7 +81,7 @@ class Stream:
             with as_refusal():
                 for response in self._call:
                     self._responses.put(response)
-            raise Refused(Kind.UNAVAILABLE, "the member has ended the stream")
+            raise Refused(Kind.DISCONNECTED, "the member has ended the stream")
         except Refused as refusal:
             self._responses.put(refusal)
 

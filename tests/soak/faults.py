@@ -166,8 +166,10 @@ class Faults:
         chosen = self._present() if self._draws.maybe(0.7) else [self._draws.choice(self._present())]
         if self._members.volumes[0].can_pause:
             self._situation.note(f"pauses the disks of {' '.join(f'n{i + 1}' for i in chosen)} for {seconds:.1f} s")
+            self._members.frozen.update(chosen)
             for pause in [self._members.volumes[i].pause(seconds) for i in chosen]:
                 pause.wait()
+            self._members.frozen.clear()
 
     def neighbour(self) -> None:
         """Another program on a member's volume copies the data directory, fills the volume, or does both.
@@ -237,12 +239,13 @@ class Faults:
                     self._root.channel(at).call("Cluster/MemberRemove", {"ID": member.ID})
 
         def is_removed() -> bool:
+            at, began = self._root.member(), time.monotonic()
             try:
-                remove(self._root.member())
+                remove(at)
                 return True
             except Refused as refusal:
                 if refusal.kind in TRANSIENT:
-                    self._root.judge("Cluster/MemberRemove", refusal)
+                    self._root.judge("Cluster/MemberRemove", refusal, at, began)
                 return False
 
         if not self._situation.wait_for(is_removed):

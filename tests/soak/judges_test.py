@@ -1,11 +1,14 @@
 """The soak's judges must find each fault, and excuse a slow machine. These tests start no member."""
 
+import dataclasses
 import math
 import pathlib
 import signal
 import subprocess
 import tempfile
 import unittest
+from collections.abc import Sequence
+from typing import Any
 
 import damage
 import judges
@@ -16,7 +19,7 @@ import refusals
 import translation
 from draws import Draws
 from findings import Findings
-from judges import Renewals, Written
+from judges import Failure, Renewal, Renewals, Sample, Written
 from limits import MIB
 from refusals import Kind
 
@@ -59,22 +62,81 @@ class Writes(unittest.TestCase):
         self.assertEqual(judges.lost_writes(acknowledged, found), [b"missing", b"other value", b"other revision"])
 
 
+def history(*changes: tuple[float, float, dict[str, Any]]) -> list[Sample]:
+    """Thirty seconds of three idle members, of which 0 leads. Each change has its begin, its end, and fields of the samples."""
+    samples = [Sample(tick / 10, idle=0.1, leaders=frozenset({0}), term=1) for tick in range(300)]
+    for begin, end, fields in changes:
+        samples = [dataclasses.replace(s, **fields) if begin <= s.time < end else s for s in samples]
+    return samples
+
+
+def down(*members: int, begin: float = 10, end: float = 15) -> tuple[float, float, dict[str, Any]]:
+    return begin, end, {"down": frozenset(members)}
+
+
+def stalled(begin: float, end: float) -> list[Sample]:
+    return [sample for sample in history() if not begin < sample.time < end]
+
+
 class Leases(unittest.TestCase):
-    def punctual(self) -> Renewals:
-        return Renewals(4, [10, 11, 12, 13, 14])
+    def verdict(self, samples: list[Sample], times: Sequence[float] = (10, 11, 12, 13, 14)) -> str | None:
+        """The holder renews at member 1."""
+        return Renewals(4, [Renewal(at, 1) for at in times]).verdict(14.5, samples)
 
     def test_a_lease_must_not_end_while_its_renewals_wait(self) -> None:
-        self.assertIn("in time", str(self.punctual().verdict(14.5, disturbed=False, stall=0.3)))
+        self.assertIn("in time", str(self.verdict(history())))
 
-    def test_a_restart_a_stall_or_a_late_holder_excuses_the_end(self) -> None:
-        self.assertIsNone(self.punctual().verdict(14.5, disturbed=True, stall=0))
-        self.assertIsNone(self.punctual().verdict(14.5, disturbed=False, stall=1.5))
-        self.assertIsNone(Renewals(4, [10, 11, 14]).verdict(14.5, disturbed=False, stall=0))
+    def test_the_holders_own_member_a_stall_or_a_late_holder_excuses_the_end(self) -> None:
+        self.assertIsNone(self.verdict(history(down(1))))
+        self.assertIsNone(self.verdict(stalled(11, 12.5)))
+        self.assertIsNone(self.verdict(history(), (10, 11, 14)))
+
+    def test_other_members_and_one_lost_renewal_are_no_excuse(self) -> None:
+        for fault in (down(2), down(0), down(0, 2), down(1, begin=11, end=11.5)):
+            self.assertIsNotNone(self.verdict(history(fault)), fault)
+
+    def test_only_a_second_election_excuses_the_end(self) -> None:
+        self.assertIsNotNone(self.verdict(history((11, 30, {"term": 2}))))
+        self.assertIsNone(self.verdict(history((11, 30, {"term": 2}), (13, 30, {"term": 3}))))
 
     def test_nothing_excuses_an_end_within_the_ttl_of_an_acknowledged_renewal(self) -> None:
-        renewals = self.punctual()
+        renewals = Renewals(4, [Renewal(at, 1) for at in range(10, 15)])
         renewals.acknowledge(12)
-        self.assertIn("before its TTL", str(renewals.verdict(14.5, disturbed=True, stall=3)))
+        self.assertIn("before its TTL", str(renewals.verdict(14.5, history(down(0, 1, 2)))))
+
+
+class Failures(unittest.TestCase):
+    def excused(self, samples: list[Sample], members: int = 3, dialed: float = 11) -> set[Kind]:
+        """The ways in which a request to member 1 may fail between the seconds 11 and 13."""
+        return {kind for kind in refusals.NEED_A_CAUSE
+                if judges.failure_verdict(Failure(kind, 1, dialed, 11, 13), samples, members, 128 * MIB) is None}
+
+    def test_a_sound_cluster_and_another_follower_excuse_nothing(self) -> None:
+        self.assertEqual(self.excused(history()), set())
+        self.assertEqual(self.excused(history(down(2))), set())
+        self.assertEqual(self.excused(history(down(2, 3)), members=5), set())
+
+    def test_the_member_that_was_asked_excuses_all(self) -> None:
+        self.assertEqual(self.excused(history(down(1))), set(refusals.NEED_A_CAUSE))
+
+    def test_a_fault_at_another_time_excuses_only_an_old_connection(self) -> None:
+        self.assertEqual(self.excused(history(down(1, begin=2, end=5), down(1, begin=20, end=25))), set())
+        self.assertEqual(self.excused(history(down(1, begin=2, end=5)), dialed=1), {Kind.DISCONNECTED})
+
+    def test_the_leader_or_the_quorum_does_not_excuse_a_lost_connection_or_answer(self) -> None:
+        waits = {Kind.NO_LEADER, Kind.TIMEOUT, Kind.BEHIND}
+        self.assertEqual(self.excused(history(down(0))), waits)
+        self.assertEqual(self.excused(history((10, 15, {"without_disk": frozenset({0})}))), waits)
+        self.assertEqual(self.excused(history((13.5, 30, {"term": 2}))), waits)
+        self.assertEqual(self.excused(history(down(2, 3, 4)), members=5), waits)
+
+    def test_a_busy_machine_excuses_only_slowness(self) -> None:
+        self.assertEqual(self.excused(history((10, 15, {"idle": 0.01}))), {Kind.TIMEOUT, Kind.BEHIND})
+
+    def test_an_answer_may_be_lost_only_at_the_limits_of_the_manual(self) -> None:
+        self.assertEqual(self.excused(history((12, 30, {"written": 17 * MIB}))), {Kind.ANSWER_LOST})
+        self.assertEqual(self.excused(history((12, 13, {"resident": {1: 120 * MIB}}))), {Kind.ANSWER_LOST})
+        self.assertEqual(self.excused(history((12, 30, {"written": 15 * MIB, "resident": {0: 120 * MIB}}))), set())
 
 
 class Space(unittest.TestCase):
@@ -114,9 +176,18 @@ class Refusals(unittest.TestCase):
         for status, text, code, store_code, kind in (
                 ("RESOURCE_EXHAUSTED", "etcdserver: mvcc: database space exceeded", 7, 0, Kind.NO_SPACE),
                 ("UNKNOWN", "etcdserver: too many requests", 2, 0, Kind.OVERLOADED),
-                ("UNAVAILABLE", "etcdserver: leader changed", 3, 0, Kind.UNAVAILABLE),
+                ("UNAVAILABLE", "etcdserver: leader changed", 3, 0, Kind.NO_LEADER),
+                ("UNAVAILABLE", "etcdserver: request timed out", 5, 0, Kind.TIMEOUT),
+                ("UNAVAILABLE", "etcdserver: server stopped", 11, 0, Kind.DISCONNECTED),
                 ("NOT_FOUND", "etcdserver: requested lease not found", 12, 7, Kind.ABSENT)):
             self.assertEqual((refusals.of_etcd_api(status, text).kind, refusals.of_native(code, store_code, "").kind), (kind, kind))
+
+    def test_a_lost_answer_is_neither_overload_nor_an_outage(self) -> None:
+        dropped = "the command was applied, but there was no memory for its large answer"
+        unread = "etcdserver: the request took effect at revision 7, but its answer could not be read: etcdserver: too many requests"
+        for refusal in (refusals.of_etcd_api("UNKNOWN", unread), refusals.of_etcd_api("UNAVAILABLE", f"etcdserver: {dropped}"),
+                        refusals.of_native(4, 0, dropped)):
+            self.assertIs(refusal.kind, Kind.ANSWER_LOST)
 
     def test_an_unknown_refusal_is_not_repeated_in_silence(self) -> None:
         for refusal in (refusals.of_etcd_api("FAILED_PRECONDITION", "etcdserver: n3 was not met yet"),

@@ -30,6 +30,10 @@ def history_bytes(memory: int) -> int:
     return memory // 16
 
 
+def pinned_bytes(memory: int) -> int:
+    return memory // 8
+
+
 def watches_bytes(memory: int) -> int:
     return memory // 16
 

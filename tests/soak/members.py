@@ -45,6 +45,7 @@ class Members(Cluster):
         self.births: queue.SimpleQueue[Life] = queue.SimpleQueue()  # for the monitor, which must miss none
         self.damaged: dict[int, str] = {}  # members whose files were damaged, and the last kind of damage
         self.crowded: set[int] = set()  # members on whose volume a neighbour takes space
+        self.frozen: set[int] = set()  # members whose volume completes no write
         self._joins: dict[int, str] = {}
         super().__init__("soak", plan.members, (f"runtime.memory_bytes={plan.memory}",), start=False)
 

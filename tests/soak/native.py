@@ -67,7 +67,8 @@ class Connection:
             yield
         except OSError as why:
             self.close()
-            raise Refused(Kind.UNAVAILABLE, f"the connection failed: {why}") from None
+            kind = Kind.TIMEOUT if isinstance(why, TimeoutError) else Kind.DISCONNECTED
+            raise Refused(kind, f"the connection failed: {why}") from None
 
     @property
     def closed(self) -> bool:
@@ -137,8 +138,10 @@ def exchange(connections: Sequence[Connection], requests: Iterator[tuple[int, by
             waiting = [c for c in connections if c.in_flight > 0]
             if not waiting:
                 return
-            if any(c.closed for c in waiting) or time.monotonic() > heard + silence_most:
-                raise Refused(Kind.UNAVAILABLE, "the member does not answer")
+            if any(c.closed for c in waiting):
+                raise Refused(Kind.DISCONNECTED, "the member has closed the connection")
+            if time.monotonic() > heard + silence_most:
+                raise Refused(Kind.TIMEOUT, "the member does not answer")
             poll = select.poll()
             for connection in waiting:
                 poll.register(connection.socket, select.POLLIN | (select.POLLOUT if connection.unsent else 0))

@@ -22,7 +22,7 @@ from members import Members
 from monitor import Monitor
 from plan import Plan
 from refusals import Kind
-from situation import Abandoned, Situation
+from situation import Abandoned, Situation, time_of_day
 from standby import Standby
 from workloads import accounts, bursts, commands, crowd, keys, leases, ledger, locks, maintenance, watches
 
@@ -59,6 +59,7 @@ class Round:
         monitor = Monitor(self._situation)
         try:
             self._guarded(lambda: self._play(monitor))
+            self._guarded(self._judge_failures)
         finally:
             self._situation.abandoned = True
             monitor.close()
@@ -212,6 +213,14 @@ class Round:
                 workload(client)
             except EpisodeOver:
                 self._situation.sleep(0.2)
+
+    def _judge_failures(self) -> None:
+        situation = self._situation
+        for what, text, failure in list(situation.failures):
+            situation.tally[f"failed requests ({failure.kind.name})"] += 1
+            if verdict := judges.failure_verdict(failure, situation.samples, self._members.nodes, self._plan.memory):
+                ended = time_of_day(time.time() - time.monotonic() + failure.ended)
+                situation.report(f"{what} {verdict}", f"at n{failure.member + 1}, {ended}, after {failure.ended - failure.began:.2f} s: {text}")
 
     def _check_conditions(self) -> None:
         """With all members back and no load, only a lack of space may keep a member from saying "healthy"."""

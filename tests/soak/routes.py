@@ -15,7 +15,7 @@ import translation
 from client import Client
 from differential_player import Player
 from etcd_api import Message
-from refusals import Kind, Refused
+from refusals import UNAVAILABLE, Kind, Refused
 from translation import Fields
 
 # The player's kinds of steps: the method, its JSON path, and its response.
@@ -98,7 +98,7 @@ class RoutedPlayer(Player):
         except ValueError:
             return by_grpc(request, timeout=timeout)
         except Refused as refusal:
-            if refusal.kind is Kind.UNAVAILABLE:
+            if refusal.kind in UNAVAILABLE:
                 raise Failure(grpc.StatusCode.UNAVAILABLE, str(refusal)) from None
             answer = by_grpc(request, timeout=timeout)
             if refusal.kind is Kind.ANSWER_TOO_LARGE or refusal.kind is Kind.ABSENT and kind in ("ttl", "keepalive"):

@@ -7,13 +7,17 @@ import time
 from collections.abc import Callable
 
 from findings import Findings
-from judges import FairClock, SpaceJudge
+from judges import Failure, FairClock, Sample, SpaceJudge
 from members import Members
 from plan import Plan
 
 # Times of the fair clock. The first allows for two elections at the longest election timeout.
 PATIENCE_S = 40.0
 SPACE_PATIENCE_S = 12.0
+
+
+def time_of_day(moment: float) -> str:
+    return f"{time.strftime('%T', time.gmtime(moment))}.{int(moment % 1 * 1000):03}"
 
 
 class Abandoned(Exception):
@@ -39,8 +43,12 @@ class Situation:
         self.abandoned = False
 
         # Excuses: the last moments at which these were so.
-        self.member_was_down = self.volume_was_tight = self.store_was_overfilled = float("-inf")
-        self.stalls: list[tuple[float, float]] = []  # the ends and lengths of the machine's pauses
+        self.volume_was_tight = self.store_was_overfilled = float("-inf")
+
+        # The monitor may see a cause after its effect, so failed requests are judged at the end of the round.
+        self.samples: list[Sample] = []
+        self.failures: list[tuple[str, str, Failure]] = []  # with the request's name and the error's text
+        self.copied_bytes = 0  # values that puts with ignore_value have added to the history, but not to the log
 
     def loading(self) -> bool:
         return not self.abandoned and time.monotonic() < self.load_ends
@@ -50,9 +58,8 @@ class Situation:
         self._write(text)
 
     def _write(self, text: str) -> None:
-        now = time.time()
         with self.journal.open("a", encoding="utf-8") as out:
-            out.write(f"{time.strftime('%T', time.gmtime(now))}.{int(now % 1 * 1000):03} {threading.current_thread().name}: {text}\n")
+            out.write(f"{time_of_day(time.time())} {threading.current_thread().name}: {text}\n")
 
     def report(self, summary: str, detail: str = "") -> None:
         """After a fatal finding, further ones would only be its consequences."""
@@ -88,6 +95,3 @@ class Situation:
                 return False
             self.sleep(0.02)
         return True
-
-    def longest_stall(self, since: float) -> float:
-        return max((length for end, length in self.stalls if end >= since), default=0.0)

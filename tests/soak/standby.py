@@ -16,7 +16,7 @@ from faults import Faults
 from limits import MIB
 from members import DIES_WITH_PARENT
 from monitor import peak_bytes
-from refusals import Kind, Refused
+from refusals import Kind
 from workloads.accounts import may_administer, shrink_accounts
 
 REPLICATOR_BYTES_MOST = 100 * MIB
@@ -145,7 +145,7 @@ class Standby:
                 revision = (home if self._source is self._home else away).call("KV/Range", {"key": b"any"}).header.revision
                 self._await(revision)
                 if home.call("KV/Range", {**ALL_KEYS, "range_end": b""}).header.revision < revision:
-                    raise Refused(Kind.UNAVAILABLE, "the member lags")
+                    return False  # the member lags
                 if digest_of_keys(home, revision) != digest_of_keys(away, revision):
                     raise self._situation.abandon("a standby differs from its source", f"at revision {revision}")
             return True

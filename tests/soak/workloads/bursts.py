@@ -1,6 +1,7 @@
 """Many copies of one random request at once."""
 
 import dataclasses
+import time
 
 import limits
 from client import Client, label
@@ -22,6 +23,7 @@ class Requests:
     keys: Population
     bytes: int = 100
     visits: int = 1
+    copied_bytes: int = 0
 
     def span(self) -> tuple[Fields, int]:
         """One key or the whole folder, and the number of its keys."""
@@ -34,6 +36,7 @@ class Requests:
     def put(self, number: int) -> Fields:
         fields: Fields = {"key": self.keys.key(number), **self.keys.client.draws.flags(0.4, "prev_kv", "ignore_value", "ignore_lease")}
         self.bytes += self.keys.pair_bytes() * (1 + ANSWERED_BYTES_FACTOR * ("prev_kv" in fields))
+        self.copied_bytes += self.keys.pair_bytes() * ("ignore_value" in fields)
         return fields if "ignore_value" in fields else {**fields, "value": self.keys.value(number)}
 
     def range(self) -> Fields:
@@ -92,12 +95,13 @@ def burst(keys: Population) -> None:
     # A tenant has a quarter of the connections, and other workloads need some too.
     connections = draws.size(limits.connections(client.situation.plan.memory) // 16) if natively and draws.maybe(0.2) else 1
     count = draws.size(min(limits.REQUESTS_IN_FLIGHT, BYTES_MOST // requests.bytes, draws.choice(VISITS_MOST) // requests.visits))
-    at = client.member()
+    at, began = client.member(), time.monotonic()
     client.situation.note(f"{count} x {label(method, natively)} on {connections} connections to n{at + 1}: "
                           f"{outline(fields)}, with {keys}")
     refused: dict[Kind, Refused] = {}
 
     def take(_: int, refusal: Refused | None) -> None:
+        client.situation.copied_bytes += requests.copied_bytes
         if refusal and refusal.kind not in ACCEPTED:
             refused[refusal.kind] = refusal
         else:
@@ -108,7 +112,7 @@ def burst(keys: Population) -> None:
     except Refused as failure:
         take(0, failure)
     for refusal in refused.values():
-        client.judge(label(method, natively), refusal)
+        client.judge(label(method, natively), refusal, at, began)
         client.situation.sleep(0.2)
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import limits
 from client import Client, EpisodeOver
-from refusals import Kind, Refused
+from refusals import UNAVAILABLE, Refused
 from workloads.population import folder, population
 
 
@@ -78,7 +78,7 @@ def overfill(client: Client) -> None:
         width = draws.size(min(limits.REQUESTS_IN_FLIGHT, 64 * limits.MIB // len(value)))
         client.insist("KV/Put", lambda at: client.send_all(at, "KV/Put", puts, width, draws.maybe(0.5),
                                                            lambda _, refusal: refused.append(refusal) if refusal else None),
-                      (Kind.UNAVAILABLE,))
+                      UNAVAILABLE)
         situation.sleep(draws.between(0.1, 2))
         while client.ask_either("KV/DeleteRange", **folder(prefix)).deleted:
             situation.sleep(0.2)  # puts with an unknown outcome may follow

@@ -7,7 +7,7 @@ import time
 import limits
 from client import Client, EpisodeOver
 from etcd_api import Message, Stream
-from judges import Renewals
+from judges import Renewal, Renewals
 from refusals import Kind, Refused
 
 HELD_MOST = 16
@@ -52,7 +52,7 @@ class Holder:
 
     def grant(self, at: int, ttl: int) -> None:
         sent_at = time.monotonic()
-        self._held[self._client.channel(at).call("Lease/LeaseGrant", {"TTL": ttl}, 1).ID] = Renewals(ttl, [sent_at])
+        self._held[self._client.channel(at).call("Lease/LeaseGrant", {"TTL": ttl}, 1).ID] = Renewals(ttl, [Renewal(sent_at, at)])
 
     def renew(self, at: int, until: float) -> None:
         """Returns when a renewal from after `until` has shown the fate of each lease."""
@@ -62,11 +62,12 @@ class Holder:
             while self._held:
                 self._situation.sleep(0)
                 if patience():
-                    raise Refused(Kind.UNAVAILABLE, "a renewal is not answered")
+                    raise Refused(Kind.TIMEOUT, "a renewal is not answered")
                 for lease, renewals in self._held.items():
-                    if (now := time.monotonic()) >= renewals.sent[-1] + renewals.ttl / 4 or renewals.sent[-1] < until <= now:
+                    now, last = time.monotonic(), renewals.sent[-1].time
+                    if now >= last + renewals.ttl / 4 or last < until <= now:
                         stream.send(ID=lease)
-                        renewals.sent.append(now)
+                        renewals.sent.append(Renewal(now, at))
                         unanswered[lease].append(now)
                 while answer := self._receive(stream):
                     self._take(answer.ID, answer.TTL > 0, unanswered[answer.ID].popleft(), until)
@@ -87,11 +88,11 @@ class Holder:
             renewals.acknowledge(sent_at)
             self._situation.tally["Lease/LeaseKeepAlive"] += 1
         else:
-            since = renewals.sent[0]
-            story = f"a lease of {renewals.ttl} s has ended; renewals at " + " ".join(f"{at - since:.1f}" for at in renewals.sent[:30])
+            since = renewals.sent[0].time
+            story = f"a lease of {renewals.ttl} s has ended; renewals at " + ", ".join(
+                f"{at - since:.1f} to n{member + 1}" for at, member in renewals.sent[:30])
             self._situation.note(story)
-            disturbed = self._situation.member_was_down >= since
-            if verdict := renewals.verdict(time.monotonic(), disturbed, self._situation.longest_stall(since)):
+            if verdict := renewals.verdict(time.monotonic(), self._situation.samples):
                 self._situation.report(verdict, story)
         if not is_alive or sent_at >= until:
             del self._held[lease]

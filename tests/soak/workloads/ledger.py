@@ -51,10 +51,11 @@ class Ledger:
     def _repeat(client: Client, seconds: float, method: str, attempt: Callable[[Client, int], None]) -> None:
         until = time.monotonic() + seconds
         while time.monotonic() < until:
+            at, began = client.member(), time.monotonic()
             try:
-                attempt(client, client.member())
+                attempt(client, at)
             except Refused as refusal:
-                client.judge(method, refusal)
+                client.judge(method, refusal, at, began)
             client.situation.sleep(PAUSE_S)
 
     def write_for(self, client: Client, seconds: float) -> None:

@@ -125,7 +125,8 @@ def back_up(client: Client) -> None:
             done = subprocess.run(client.command([at], "snapshot", "save", f"{scratch}/backup"),
                                   capture_output=True, text=True, check=False)
         if done.returncode != 0:
-            raise Refused(Kind.UNAVAILABLE, done.stderr.strip())
+            # The command redials and repeats by itself, until its time is over.
+            raise Refused(Kind.TIMEOUT, done.stderr.strip())
 
     # The member needs space for its own snapshot, and for twice the data's size.
     stored = client.ask_native("status", {"status": False})["status"][0]["storesBytes"]
