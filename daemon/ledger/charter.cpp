@@ -3,6 +3,7 @@
 #include "consensus/hotstuff/byte_cursor.hpp"
 
 #include <algorithm>
+#include <format>
 #include <string_view>
 #include <utility>
 
@@ -17,41 +18,47 @@ bool is_word(std::string_view text, std::size_t bytes_max) {
          std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
 }
 
-std::string objection_to_members(const std::vector<charter_member>& all) {
+using topic = objection::topic;
+
+std::optional<objection> objection_to_members(const std::vector<charter_member>& all) {
+  const auto wrong = [](std::string text) { return objection{topic::members, std::move(text)}; };
   if (all.size() < hotstuff::members_least || all.size() > hotstuff::members_max)
-    return "a charter needs 4 to 16 members, and this one has " + std::to_string(all.size());
+    return wrong(std::format("a charter needs 4 to 16 members, and this one has {}", all.size()));
   for (auto m = all.begin(); m != all.end(); ++m) {
     if (!is_word(m->name, name_bytes_max) || !is_word(m->address, address_bytes_max) || !m->id())
-      return "a member needs a name, a key and an address";
+      return wrong("a member needs a name, a key and an address");
     for (const charter_member& other : std::span(all.begin(), m)) {
-      if (other.name == m->name) return "two members have the name " + m->name;
-      if (other.id() == m->id()) return other.name + " and " + m->name + " have the same key";
-      if (other.address == m->address) return other.name + " and " + m->name + " have the same address";
+      if (other.name == m->name) return wrong(std::format("two members have the name {}", m->name));
+      if (other.id() == m->id()) return wrong(std::format("{} and {} have the same key", other.name, m->name));
+      if (other.address == m->address)
+        return wrong(std::format("{} and {} have the same address", other.name, m->name));
     }
     if (std::ranges::any_of(m->prefixes, [](const std::string& p) { return p.size() > prefix_bytes_max; }))
-      return "a prefix of " + m->name + " is longer than " + std::to_string(prefix_bytes_max) + " bytes";
+      return wrong(std::format("a prefix of {} is longer than {} bytes", m->name, prefix_bytes_max));
   }
-  return {};
+  return std::nullopt;
 }
 
-std::string objection_to_weights(const charter& c) {
+std::optional<objection> objection_to_weights(const charter& c) {
+  const auto wrong = [](std::string text) { return objection{topic::weights, std::move(text)}; };
   if (c.weights.empty() || c.weights.size() > rows_max)
-    return "the timetable needs 1 to " + std::to_string(rows_max) + " rows";
-  if (c.weights.size() == 1 && c.period_ms != 0) return "a timetable with one row has no period";
+    return wrong(std::format("the timetable needs 1 to {} rows", rows_max));
+  if (c.weights.size() == 1 && c.period_ms != 0) return wrong("a timetable with one row has no period");
   if (c.weights.size() > 1 && (c.period_ms < period_ms_least || c.period_ms > kv::keep_for_ms_most))
-    return "a timetable with several rows needs a period from one second to ten years";
+    return wrong("a timetable with several rows needs a period from one second to ten years");
   for (std::size_t r = 0; r < c.weights.size(); ++r) {
-    const std::string row = "row " + std::to_string(r + 1) + " of the weights";
-    if (c.weights[r].size() != c.members.size()) return row + " needs one weight for each member";
+    if (c.weights[r].size() != c.members.size())
+      return wrong(std::format("row {} of the weights needs one weight for each member", r + 1));
     std::uint64_t total = 0;
     for (const std::uint32_t weight : c.weights[r]) total += weight;
     const auto most = std::ranges::max_element(c.weights[r]);
-    if (*most > weight_max) return row + " has a weight above " + std::to_string(weight_max);
+    if (*most > weight_max) return wrong(std::format("row {} of the weights has a weight above {}", r + 1, weight_max));
     if (3 * std::uint64_t{*most} >= total)
-      return "in " + row + ", " + c.members[static_cast<std::size_t>(most - c.weights[r].begin())].name + " holds " +
-             std::to_string(*most) + " of " + std::to_string(total) + ". Every member must hold less than a third";
+      return wrong(std::format("in row {} of the weights, {} holds {} of {}. Every member must hold less than a third",
+                               r + 1, c.members[static_cast<std::size_t>(most - c.weights[r].begin())].name, *most,
+                               total));
   }
-  return {};
+  return std::nullopt;
 }
 
 } // namespace
@@ -78,22 +85,25 @@ std::optional<std::size_t> charter::row_with_correct(hotstuff::seat_set some) co
   return std::nullopt;
 }
 
-std::string objection_to(const charter& c) {
-  if (!is_word(c.name, name_bytes_max)) return "the cluster needs a name";
-  if (c.serial == 0 || c.serial > number_max) return "serial numbers start at 1";
+std::optional<objection> objection_to(const charter& c) {
+  if (!is_word(c.name, name_bytes_max)) return objection{topic::identity, "the cluster needs a name"};
+  if (c.serial == 0 || c.serial > number_max) return objection{topic::identity, "serial numbers start at 1"};
   if ((c.serial == 1) != (c.first == digest()))
-    return "every charter but the first names the hash of the first. Begin with the output of 'quorumd charter next'";
+    return objection{
+        topic::identity,
+        "every charter but the first names the hash of the first. Begin with the output of 'quorumd charter next'"};
   if (c.level < first_level || c.level > newest_level)
-    return "this version does not know level " + std::to_string(c.level);
-  if (std::string why = objection_to_members(c.members); !why.empty()) return why;
-  if (std::string why = objection_to_weights(c); !why.empty()) return why;
+    return objection{topic::level, std::format("this version does not know level {}", c.level)};
+  if (auto no = objection_to_members(c.members)) return no;
+  if (auto no = objection_to_weights(c)) return no;
   if (!kv::sound(c.settings) || c.settings.keep_for_ms != 0)
-    return "the history needs at least 1MiB, and at most half of the quota";
+    return objection{topic::settings, "the history needs at least 1MiB, and at most half of the quota"};
   if (c.level < quota_level && std::ranges::any_of(c.members, &charter_member::quota_bytes))
-    return "a member's quota needs 'level: " + std::to_string(quota_level) + "'";
-  if (c.snapshot_every_bytes < snapshot_bytes_least) return "snapshots must be at least 16KiB apart";
-  if (encode(c).size() > charter_bytes_max) return "the charter is larger than 64KiB";
-  return {};
+    return objection{topic::level, std::format("a member's quota needs 'level: {}'", quota_level)};
+  if (c.snapshot_every_bytes < snapshot_bytes_least)
+    return objection{topic::settings, "snapshots must be at least 16KiB apart"};
+  if (encode(c).size() > charter_bytes_max) return objection{topic::members, "the charter is larger than 64KiB"};
+  return std::nullopt;
 }
 
 bytes encode(const charter& c) {
@@ -132,7 +142,7 @@ std::optional<charter> decode_charter(std::span<const std::byte> from) {
   c.weights.assign(r.count(rows_max), std::vector<std::uint32_t>(c.members.size()));
   for (std::vector<std::uint32_t>& row : c.weights)
     for (std::uint32_t& weight : row) r.get(weight);
-  return r.whole() && objection_to(c).empty() ? std::optional(std::move(c)) : std::nullopt;
+  return r.whole() && !objection_to(c) ? std::optional(std::move(c)) : std::nullopt;
 }
 
 std::uint64_t serial_in(std::span<const std::byte> encoded) {

@@ -66,8 +66,14 @@ struct charter {
   friend bool operator==(const charter&, const charter&) = default;
 };
 
-/// Why no cluster can run by this charter; empty if one can.
-[[nodiscard]] std::string objection_to(const charter& c);
+/// Why a charter is invalid, or must not be approved.
+struct objection {
+  enum class topic : std::uint8_t { identity, level, members, keys, weights, settings, approver };
+  topic about;
+  std::string text;
+};
+/// Nothing if a cluster can run by this charter.
+[[nodiscard]] std::optional<objection> objection_to(const charter& c);
 
 [[nodiscard]] bytes encode(const charter& c);
 /// Nothing unless the bytes are a charter without an objection.

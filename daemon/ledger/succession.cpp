@@ -5,21 +5,26 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <format>
 
 namespace quorumd::ledger {
 namespace {
 
-std::string objection_to_keys(const charter& now, const charter& next,
-                              const std::function<bool(const charter_member&)>& is_proven) {
+using topic = objection::topic;
+
+std::optional<objection> objection_to_keys(const charter& now, const charter& next,
+                                           const std::function<bool(const charter_member&)>& is_proven) {
   for (const charter_member& m : next.members)
     for (const charter_member& before : now.members) {
       if (m.id() == before.id() && m.name != before.name)
-        return "a key keeps its name, and " + m.name + " has the key of " + before.name;
+        return objection{topic::keys,
+                         std::format("a key keeps its name, and {} has the key of {}", m.name, before.name)};
       // A member that chose a key like that of another must not block the charter that removes it.
       if (holder_of(now, m.key) == nullptr && resembles(m.key, before.key) && is_proven(before))
-        return "the key of " + m.name + " is mistyped: " + before.name + " holds " + hex_of_bytes(before.key);
+        return objection{topic::keys, std::format("the key of {} is mistyped: {} holds {}", m.name, before.name,
+                                                  hex_of_bytes(before.key))};
     }
-  return {};
+  return std::nullopt;
 }
 
 } // namespace
@@ -41,24 +46,25 @@ bool has_quorum(const charter& c, std::uint64_t slot, const std::function<bool(c
   return hotstuff::committee{.epoch = {}, .seats = c.seats_in(slot)}.is_quorum(some);
 }
 
-std::string objection_to_successor(const charter& now, const charter& next, const digest& chain,
-                                   std::uint64_t calendar_ms,
-                                   const std::function<bool(const charter_member&)>& is_proven) {
+std::optional<objection> objection_to_successor(const charter& now, const charter& next, const digest& chain,
+                                                std::uint64_t calendar_ms,
+                                                const std::function<bool(const charter_member&)>& is_proven) {
   if (next.serial != now.serial + 1)
-    return "charter " + std::to_string(now.serial) + " is in force, so the next one needs the serial " +
-           std::to_string(now.serial + 1) + ". Begin with the output of 'quorumd charter next'";
-  if (next.first != chain) return "the charter belongs to another cluster";
-  if (std::string why = objection_to_keys(now, next, is_proven); !why.empty()) return why;
+    return objection{topic::identity, std::format("charter {} is in force, so the next one needs the serial {}. Begin "
+                                                  "with the output of 'quorumd charter next'",
+                                                  now.serial, now.serial + 1)};
+  if (next.first != chain) return objection{topic::identity, "the charter belongs to another cluster"};
+  if (auto no = objection_to_keys(now, next, is_proven)) return no;
   if (next.name != now.name || next.backup != now.backup || next.level < now.level)
-    return "a charter keeps the cluster's name and backup, and never lowers its level";
+    return objection{topic::identity, "a charter keeps the cluster's name and backup, and never lowers its level"};
   const auto stays = [&](const charter_member& m) { return holder_of(now, m.key) != nullptr; };
   bool is_safe = has_quorum(next, next.slot_at(calendar_ms), stays);
   // The book begins a row once its members have reported their clocks. It would take those of the same ids for them.
   if (std::ranges::any_of(next.members, [&](const auto& m) { return !stays(m) && now.find(m.id()) != nullptr; }))
     for (std::size_t row = 0; row < next.weights.size(); ++row) is_safe = is_safe && has_quorum(next, row, stays);
-  if (is_safe) return {};
-  return "the members that stay must hold more than two thirds of the new weights. A member with another key is new. "
-         "Give new members little or no weight first";
+  if (is_safe) return std::nullopt;
+  return objection{topic::weights, "the members that stay must hold more than two thirds of the new weights. A member "
+                                   "with another key is new. Give new members little or no weight first"};
 }
 
 bytes withdrawal(std::uint64_t serial, node_id member) {

@@ -35,8 +35,8 @@ class charter_reader {
     charter_.weights = {std::vector<std::uint32_t>(charter_.members.size(), 1)};
     if (const config::yaml_node* n = child(*root_, "weights")) read_weights(*n);
     if (const config::yaml_node* n = child(*root_, "settings")) read_settings(*n);
-    if (std::string why = found_.empty() ? ledger::objection_to(charter_) : ""; !why.empty())
-      found_.push_back(config::mistake_at(file_, std::move(why)));
+    if (auto no = found_.empty() ? ledger::objection_to(charter_) : std::nullopt)
+      found_.push_back(config::mistake_at(file_, std::move(no->text)));
     if (!found_.empty()) return config::mistakes(found_);
     return charter_;
   }

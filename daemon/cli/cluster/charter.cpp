@@ -17,6 +17,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <span>
 #include <string>
@@ -69,7 +70,7 @@ int make_charter(const invocation& in) {
     if (!sum) return complain(sum.error());
     c.backup = *sum;
   }
-  if (const std::string why = ledger::objection_to(c); !why.empty()) return complain(usage(why));
+  if (const auto no = ledger::objection_to(c)) return complain(usage(no->text));
   const std::string text = daemon::charter_text(c);
   if (const auto checked = daemon::parse_charter(text, "the charter"); !checked)
     return complain(usage(checked.error().list().front().what));
@@ -159,35 +160,40 @@ coro::task<int> use_charter(command_context* s, std::string action) {
   co_return print(daemon::charter_text(*c));
 }
 
-/// Only the member knows the keys and the versions of the connected members. Empty: it has no objection.
-coro::task<std::string> ask_for_objection(command_context* s, ledger::charter next, bool raises_level) {
-  const client::call_result answer = co_await ask_charter(s, ledger::dry_run_of(next));
-  if (answer) co_return std::string();
-  const std::string why = answer.error().message();
-  if (const std::size_t at = why.find(ledger::dry_run_objection); at != std::string::npos)
-    co_return why.substr(at + ledger::dry_run_objection.size());
-  const std::string unchecked = "the member has not checked the charter. That needs its admin socket";
-  if (raises_level) co_return unchecked + " (" + why + ")";
-  remark(unchecked);
-  co_return std::string();
+error not_approved(std::string_view why) {
+  return {config::exit_code::unavailable, std::format("not approved: {}", why)};
 }
 
-/// Prints the changes and the findings. Returns why the charter should not be approved; empty if it may be.
-coro::task<std::string> review_charter(command_context* s, ledger::charter now, ledger::charter next, bool forced) {
+/// Only the member knows the keys and the versions of the connected members.
+coro::task<result<void>> try_at_member(command_context* s, ledger::charter next, bool raises_level) {
+  const client::call_result answer = co_await ask_charter(s, ledger::dry_run_of(next));
+  if (answer) co_return result<void>();
+  const std::string why = answer.error().message();
+  if (const std::size_t at = why.find(ledger::dry_run_objection); at != std::string::npos)
+    co_return not_approved(why.substr(at + ledger::dry_run_objection.size()));
+  const std::string unchecked = "the member has not checked the charter. That needs its admin socket";
+  if (raises_level) co_return not_approved(std::format("{} ({})", unchecked, why));
+  remark(unchecked);
+  co_return result<void>();
+}
+
+/// Prints the changes and the findings. Fails if the charter should not be approved.
+coro::task<result<void>> review_charter(command_context* s, ledger::charter now, ledger::charter next, bool forced) {
   for (const std::string& line : charter_changes(now, next))
     remark("charter " + std::to_string(next.serial) + " " + line);
-  std::string why = ledger::objection_to_successor(
+  const auto no = ledger::objection_to_successor(
       now, next, now.serial == 1 ? hash_of_charter(now) : now.first, s->loop.timers().the_clock().calendar_ms(),
       [s](const ledger::charter_member& m) { return m.name == s->client.node_name(); });
-  if (why.empty()) why = co_await ask_for_objection(s, next, next.level > now.level);
-  if (!why.empty()) co_return why;
+  if (no) co_return not_approved(no->text);
+  const result<void> tried = co_await try_at_member(s, next, next.level > now.level);
+  if (!tried) co_return tried;
   const auto rows = co_await ask_members(s);
   if (const client::hotstuff_report* const h = rows ? health::hotstuff_in(*rows) : nullptr)
     if (const std::string warning = quorum_warning(next, *h); !warning.empty()) remark(warning);
   const address_findings found = co_await check_addresses(s, now, next);
   for (const std::string& note : found.notes) remark(note);
-  if (found.objection.empty() || forced) co_return std::string();
-  co_return found.objection + ". Correct the charter, or approve it with --force";
+  if (!found.objection || forced) co_return result<void>();
+  co_return not_approved(std::format("{}. Correct the charter, or approve it with --force", found.objection->text));
 }
 
 coro::task<int> approve_charter(command_context* s, ledger::charter next, bool forced, bool is_dry) {
@@ -195,8 +201,8 @@ coro::task<int> approve_charter(command_context* s, ledger::charter next, bool f
   const auto now = charter_in(before);
   if (!now) co_return complain(failure_of(*s, before));
   if (*now != next) {
-    const std::string why = co_await review_charter(s, *now, next, forced);
-    if (!why.empty()) co_return complain(error(config::exit_code::unavailable, "not approved: " + why));
+    const result<void> reviewed = co_await review_charter(s, *now, next, forced);
+    if (!reviewed) co_return complain(reviewed.error());
   }
   if (is_dry) co_return check_charter(next);
   const client::call_result answer = co_await ask_charter(s, ledger::encode(next));

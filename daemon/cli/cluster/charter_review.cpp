@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <format>
 #include <map>
 #include <memory>
 #include <optional>
@@ -77,14 +78,18 @@ std::string finding_of(const dialed_member& m, const ledger::charter& now) {
          (holder != nullptr ? ", which is " + holder->name + " in the charter in force" : "");
 }
 
+using topic = ledger::objection::topic;
+
 /// A new member may start after the approval, and its predecessor may run at its address until then.
-std::string objection_to_unchecked(const dialed_member& m, const ledger::charter& now, const ledger::charter& next) {
+std::optional<ledger::objection> objection_to_unchecked(const dialed_member& m, const ledger::charter& now,
+                                                        const ledger::charter& next) {
   for (const ledger::charter_member& before : now.members)
     if (ledger::holder_of(now, m.listed.key) == nullptr && ledger::resembles(m.listed.key, before.key))
-      return "the key of " + m.listed.name + " looks mistyped: " + before.name + " has " + hex_of_bytes(before.key);
+      return ledger::objection{topic::keys, std::format("the key of {} looks mistyped: {} has {}", m.listed.name,
+                                                        before.name, hex_of_bytes(before.key))};
   if (!m.proved || (ledger::holder_of(now, *m.proved) != nullptr && ledger::holder_of(next, *m.proved) == nullptr))
-    return {};
-  return "the key or the address of " + m.listed.name + " is wrong";
+    return std::nullopt;
+  return ledger::objection{topic::keys, std::format("the key or the address of {} is wrong", m.listed.name)};
 }
 
 address_findings findings_of(const std::vector<dialed_member>& all, const ledger::charter& now,
@@ -97,13 +102,14 @@ address_findings findings_of(const std::vector<dialed_member>& all, const ledger
     if (m.proved == m.listed.key) continue;
     unchecked.push_back(m.listed.name);
     has_unchecked_move = has_unchecked_move || ledger::holder_of(now, m.listed.key) != nullptr;
-    if (found.objection.empty()) found.objection = objection_to_unchecked(m, now, next);
+    if (!found.objection) found.objection = objection_to_unchecked(m, now, next);
   }
   // A row waits for its new members, but a member that moves has reported from its former address.
   const auto is_checked = [&](const ledger::charter_member& m) { return std::ranges::count(unchecked, m.name) == 0; };
-  for (std::size_t row = 0; has_unchecked_move && found.objection.empty() && row < next.weights.size(); ++row)
+  for (std::size_t row = 0; has_unchecked_move && !found.objection && row < next.weights.size(); ++row)
     if (!ledger::has_quorum(next, row, is_checked))
-      found.objection = "the addresses of " + listed(unchecked) + " are unchecked, and the others are no quorum";
+      found.objection = {topic::members, std::format("the addresses of {} are unchecked, and the others are no quorum",
+                                                     listed(unchecked))};
   return found;
 }
 
@@ -154,7 +160,10 @@ coro::task<address_findings> check_addresses(command_context* s, ledger::charter
                                            .protocols = {tls::member_protocol},
                                            .only_1_3 = true,
                                            .own_key = tls::ed25519_key::from_seed({})});
-  if (!context) co_return address_findings{{}, "the addresses cannot be checked: " + context.error().what()};
+  if (!context)
+    co_return address_findings{
+        {},
+        ledger::objection{topic::approver, std::format("the addresses cannot be checked: {}", context.error().what())}};
   coro::asio_network plain;
   tls::secure_network network(plain,
                               {.client = std::make_shared<const tls::live_context>(*context), .names_host = false});

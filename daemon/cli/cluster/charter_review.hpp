@@ -3,6 +3,7 @@
 #include "daemon/cli/framework/access/command_context.hpp"
 #include "daemon/ledger/charter.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,7 @@ namespace quorumd::cli {
 
 struct address_findings {
   std::vector<std::string> notes; ///< one for each dialed member
-  std::string objection;          ///< why the charter looks wrong; empty if it does not
+  std::optional<ledger::objection> objection;
 };
 /// Dials each member whose key or address is new, and compares the key that it proves.
 [[nodiscard]] coro::task<address_findings> check_addresses(command_context* s, ledger::charter now,

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 
 namespace quorumd::node {
 namespace {
@@ -386,16 +387,20 @@ client::charter_reply hotstuff_cluster::charter_now() const {
   return r;
 }
 
-std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> encoded) const {
+std::optional<ledger::objection> hotstuff_cluster::objection_to_approval(std::span<const std::byte> encoded) const {
+  using ledger::objection;
+  using topic = objection::topic;
   const ledger::charter& now = in_force();
-  if (driver_.core() == nullptr) return "its approval does not count yet: " + waits();
-  if (!is_named_in(now)) return "the charter in force does not name this member, so its approval does not count";
-  if (asks_to_withdraw(encoded))
-    return ledger::serial_in(encoded) == now.serial + 1
-               ? ""
-               : "charter " + std::to_string(now.serial) + " is in force already";
+  if (driver_.core() == nullptr)
+    return objection{topic::approver, std::format("its approval does not count yet: {}", waits())};
+  if (!is_named_in(now))
+    return objection{topic::approver, "the charter in force does not name this member, so its approval does not count"};
+  if (asks_to_withdraw(encoded)) {
+    if (ledger::serial_in(encoded) == now.serial + 1) return std::nullopt;
+    return objection{topic::identity, std::format("charter {} is in force already", now.serial)};
+  }
   const std::optional<ledger::charter> next = ledger::decode_charter(encoded);
-  if (!next) return "this member's version cannot read the charter";
+  if (!next) return objection{topic::approver, "this member's version cannot read the charter"};
   const auto is_proven = [this](const ledger::charter_member& m) {
     return m.id() == identity_.id || lanes_.is_connected(m.id());
   };
@@ -414,13 +419,12 @@ void hotstuff_cluster::ask_charter(const client::charter_request& r, const crede
   if (turn_.admitted.is_closed())
     return done({.error = request_errc::shutting_down, .text = describe(request_errc::shutting_down)});
   if (const auto tried = ledger::dry_run_in(encoded); !tried.empty()) {
-    const std::string why = objection_to_approval(tried);
+    const auto no = objection_to_approval(tried);
     // The others may have put the charter in force since the command looked.
-    if (why.empty() || as_text(tried) == charter_now().charter) return done({.reply = charter_now()});
-    return done({.error = request_errc::refused, .text = std::string(ledger::dry_run_objection) + why});
+    if (!no || as_text(tried) == charter_now().charter) return done({.reply = charter_now()});
+    return done({.error = request_errc::refused, .text = std::format("{}{}", ledger::dry_run_objection, no->text)});
   }
-  if (std::string why = objection_to_approval(encoded); !why.empty())
-    return done({.error = request_errc::refused, .text = std::move(why)});
+  if (const auto no = objection_to_approval(encoded)) return done({.error = request_errc::refused, .text = no->text});
   const bool withdraws = asks_to_withdraw(encoded);
   machine_.accounts().guard().audit(
       by, {.action = withdraws ? "charter withdraw" : "charter approve",

@@ -86,7 +86,7 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] client::hotstuff_report report() const;
   [[nodiscard]] std::string waits() const;
   [[nodiscard]] client::charter_reply charter_now() const;
-  [[nodiscard]] std::string objection_to_approval(std::span<const std::byte> encoded) const;
+  [[nodiscard]] std::optional<ledger::objection> objection_to_approval(std::span<const std::byte> encoded) const;
   [[nodiscard]] bool is_time_ahead() const;
   /// The hash of the charter that the member approves; empty if there is none.
   [[nodiscard]] std::string approval_of(node_id id) const;

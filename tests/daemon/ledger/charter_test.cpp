@@ -16,7 +16,7 @@ namespace {
 void objects(std::string_view words, void (*change)(charter&)) {
   charter c = test::toy_charter();
   change(c);
-  const std::string why = objection_to(c);
+  const std::string why = objection_to(c).value().text;
   CHECK_MESSAGE(why.contains(words), why, " lacks: ", std::string(words));
   CHECK_FALSE(decode_charter(encode(c)).has_value());
 }
@@ -24,8 +24,8 @@ void objects(std::string_view words, void (*change)(charter&)) {
 } // namespace
 
 TEST_CASE("a charter has 4 to 16 distinct members") {
-  CHECK(objection_to(test::toy_charter(4)).empty());
-  CHECK(objection_to(test::toy_charter(16)).empty());
+  CHECK_FALSE(objection_to(test::toy_charter(4)));
+  CHECK_FALSE(objection_to(test::toy_charter(16)));
   objects("this one has 3", [](charter& c) { c = test::toy_charter(3); });
   objects("this one has 17", [](charter& c) { c = test::toy_charter(17); });
   objects("two members have the name a", [](charter& c) { c.members[2].name = "a"; });
@@ -39,7 +39,7 @@ TEST_CASE("a charter has 4 to 16 distinct members") {
 TEST_CASE("no member holds a third in any row of the timetable") {
   charter good = test::toy_charter();
   good.weights = {{3, 3, 3, 1}};
-  CHECK(objection_to(good).empty());
+  CHECK_FALSE(objection_to(good));
   objects("a holds 1 of 3", [](charter& c) { c.weights = {{1, 1, 1, 0}}; });
   objects("holds 0 of 0", [](charter& c) { c.weights = {{0, 0, 0, 0}}; });
   objects("in row 2 of the weights, c holds 3 of 9", [](charter& c) {

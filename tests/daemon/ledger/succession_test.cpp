@@ -14,14 +14,14 @@ TEST_CASE("a wrong digit in a proven key is refused, and an unproven key can be 
   const charter now = test::toy_charter();
   for (std::size_t at = 0; at < now.members[0].key.size(); ++at) {
     charter next = test::successor_of(now);
-    const auto objection = [&](bool is_proven) {
+    const auto judge = [&](bool is_proven) {
       return objection_to_successor(now, next, next.first, 0, [=](const charter_member&) { return is_proven; });
     };
     next.members[0].key[at] ^= std::byte{1};
-    CHECK(objection(true).starts_with("the key of a is mistyped"));
-    CHECK(objection(false).empty());
+    CHECK(judge(true).value().about == objection::topic::keys);
+    CHECK_FALSE(judge(false));
     next.members[1].key[at] ^= std::byte{1};
-    CHECK(objection(false).starts_with("the members that stay"));
+    CHECK(judge(false).value().about == objection::topic::weights);
   }
 }
 
@@ -34,7 +34,7 @@ TEST_CASE("similar keys in the charter in force block no successor") {
   SUBCASE("one is replaced") {
     next.members[1] = test::toy_member(4);
   }
-  CHECK(objection_to_successor(now, next, next.first, 0, [](const charter_member&) { return true; }).empty());
+  CHECK_FALSE(objection_to_successor(now, next, next.first, 0, [](const charter_member&) { return true; }));
 }
 
 TEST_CASE("withdrawals stop an approved charter at every level, and never form a quorum") {

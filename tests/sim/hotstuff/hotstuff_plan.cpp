@@ -52,7 +52,7 @@ void draw_timetable(ledger::charter& c, prng& p) {
       row.resize(c.members.size());
       for (std::uint32_t& weight : row) weight = static_cast<std::uint32_t>(p.between(least, 4));
     }
-  } while (!ledger::objection_to(c).empty());
+  } while (ledger::objection_to(c));
 }
 
 hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes, bool names_batches)
