@@ -243,8 +243,7 @@ const key_spec key_specs[] = {
      "Maximum bytes of recent entries in memory, for followers and until they are applied. Older entries are read from "
      "the log"},
     {"raft.snapshot_compression", CHOICE(raft.snapshot_compression, "compression", compression_words),
-     "Compression of the plain snapshots that this node sends to other members. A member that does not know zstd gets "
-     "them uncompressed"},
+     "Compression of a plain snapshot from earlier data when this node sends it. Packed ones are compressed already"},
 
     {"hotstuff.timeout", duration_value{AT(hotstuff.timeout), ms(50), seconds(10)},
      "A member gives up on a leader that has not committed a write for this long. Use the same on all members, and at "
@@ -266,9 +265,7 @@ const key_spec key_specs[] = {
      "slow down while the log's syncs take longer than usual. Both limits are lifted while disk space or memory is "
      "short, and after the log has grown by three intervals between snapshots"},
     {"storage.snapshot_format", CHOICE(storage.snapshot_format, "format", snapshot_format_words),
-     "packed: snapshots and backups are compressed once every member supports that. plain, at any member: all members "
-     "write the format of 0.7.0, so that you can go back to it. The memory limit then counts values at their full "
-     "size"},
+     "Has no effect, and keeps the files of 0.8.0 valid. Snapshots are packed under Raft, and plain under HotStuff"},
     {"storage.trailing_entries", count_value{AT(storage.trailing_entries), 0, 100'000'000},
      "Number of entries before a snapshot that stay in the log. A follower that was away briefly then needs no "
      "snapshot"},

@@ -32,12 +32,6 @@ std::string comment(std::string_view indent, std::string_view text) {
   return out.append(line).append("\n");
 }
 
-bool follows_memory(const key_spec& key) {
-  static const settings usual = single_node("/data").value();
-  static const settings small = single_node("/data", {}, {}, 32 * mib).value();
-  return value_text(key.value, usual) != value_text(key.value, small);
-}
-
 std::string example_entry(const key_spec& key) {
   std::string text(key.meaning);
   text += '.';
@@ -47,9 +41,8 @@ std::string example_entry(const key_spec& key) {
   std::string out = comment("  ", text);
   if (std::holds_alternative<members_value>(key.value))
     return out + "  members:\n    n1: 127.0.0.1:2380\n    # n2: node2.example:2380\n    # n3: node3.example:2380\n";
-  // A key whose default depends on other keys or on the memory is commented out. So is one that a Raft cluster refuses.
-  const bool is_set = key.default_is.empty() && !key.path.starts_with("hotstuff.") && !follows_memory(key);
-  out.append(is_set ? "  " : "  # ").append(key.leaf()).append(": ");
+  // A default that the file repeats would outlive a later version's better one.
+  out.append(key.required() ? "  " : "  # ").append(key.leaf()).append(": ");
   if (key.required()) return out.append(key.example).append("\n");
   if (!key.default_is.empty()) return out.append(key.sample).append("\n");
   return out.append(value_text(key.value, settings{})).append("\n");
@@ -76,11 +69,12 @@ std::string keys_markdown() {
 std::string example_yaml() {
   std::string out =
       "# quorumd's configuration. Unchanged, it runs a cluster of one on loopback. Keys that are not required\n"
-      "# show their defaults. Durations are written 50ms, 2s, 1m, 1h; sizes 512B, 64KiB, 64MiB, 1GiB;\n"
+      "# are comments that show their defaults. Durations are written 50ms, 2s, 1m, 1h; sizes 512B, 64KiB, 64MiB, "
+      "1GiB;\n"
       "# addresses HOST:PORT, with IPv6 \"[::1]:2379\" in quotes. Check a file with: quorumd check-config FILE\n"
       "# Each key can be overridden: quorumd serve --config FILE --set raft.heartbeat=100ms, or with an\n"
       "# environment variable, QUORUMD_RAFT_HEARTBEAT=100ms\n"
-      "# A memory limit lowers the sizes that are commented out.\n";
+      "# A memory limit lowers the defaults of some sizes.\n";
   std::string_view section;
   for (const key_spec& key : table()) {
     if (key.section() != section) {

@@ -56,6 +56,7 @@ TEST_CASE("the example file matches the table of keys") {
 
 // A user who starts from the example and edits nothing gets the defaults.
 TEST_CASE("the example file parses to the defaults") {
+  CHECK(example_yaml().contains("\n  # snapshot_format: packed\n"));
   const auto read = load(root + "/config/quorumd.example.yaml");
   if (read.has_error()) FAIL(read.error().text());
   settings expected;
@@ -110,6 +111,7 @@ TEST_CASE("the package's file lets a node join by variables or by the command li
 TEST_CASE("the example is read alike as Ansible writes it, and with other line ends") {
   const auto changed = [](std::string_view from, std::string_view to) {
     std::string text = example_yaml();
+    for (const std::string_view line : {"# pprof: false", "# clients: off"}) text.erase(text.find(line), 2);
     REQUIRE(text.contains(from));
     for (std::size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size())
       text.replace(at, from.size(), to);
