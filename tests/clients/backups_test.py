@@ -325,17 +325,17 @@ class Disks(Case):
         self.assertIn("A new snapshot replaces it", c.log(0))
 
     def test_a_deleted_keyspace_leaves_all_files(self):
-        c = self.cluster(3, ("storage.snapshot_every_bytes=4MiB", "storage.trailing_bytes=1MiB",
-                             "storage.snapshot_format=plain"))  # so that a search finds the secret
+        c = self.cluster(3, ("storage.snapshot_every_bytes=4MiB", "storage.trailing_bytes=1MiB"))
         others = ("green", "k0", "k1", "k2")
         c.create("blue", *others)
-        secret = "classified" * 4
+        value = os.urandom(800_000)  # compression leaves it as it is, so a search finds it
+        secret = value[400_000:400_016]
 
         def holders(i):
-            return [f for f in c.path(f"n{i + 1}").rglob("*") if f.is_file() and secret.encode() in f.read_bytes()]
+            return [f for f in c.path(f"n{i + 1}").rglob("*") if f.is_file() and secret in f.read_bytes()]
 
         for _ in range(20):
-            c.admin("--keyspace", "blue", "put", "large", "-", stdin=secret * 20_000)
+            subprocess.run(c.words("--keyspace", "blue", "put", "large", "-"), input=value, capture_output=True, check=True)
         eventually(lambda: all({".log", ".snap"} <= {f.suffix for f in holders(i)} for i in range(3)))
         c.stop(2)  # it learns of the deletion by a snapshot
         eventually(lambda: c.get("blue"))

@@ -16,7 +16,6 @@ from typing import Any
 from archive_rig import RecoveryTest
 from cluster import PATIENCE, QUORUMD, STEADY, Cluster, GuardedCluster, SecureCluster, await_idle_log, eventually, run
 from hotstuff_test import Case
-from packing_test import LIMIT, SHORT_LOG, Packing
 from sites_rig import Single, converge, site_of
 
 Asker = Callable[..., CompletedProcess[str]]
@@ -63,23 +62,6 @@ class Members(Case):
         c.start(2)
         eventually(lambda: "condition member_unreachable has ended" in c.log(0))
         self.assertNotIn(series, page(c.client(0), "/metrics"))
-
-    def test_a_store_that_fits_only_packed_stays_so(self) -> None:
-        c = self.use(Packing("conditions", settings=(*STEADY, *SHORT_LOG, *LIMIT)))
-        ask = at_socket(c, 0)
-        for version in range(4):  # the capacity would hold all of it, but history may take only half of what is left
-            c.write(range(950), version)
-        c.plain = frozenset({2})
-        c.restart(2)
-        eventually(lambda: ask("leader", "transfer", "n3"))
-        self.assertEqual(raised("stays_packed", ask)["subject"], "n3")
-        self.assertEqual([c.save(i) for i in range(3)], [3, 3, 3])
-        self.assertGreater(c.row(2)["store_bytes"], 36 << 20)  # its history stays too
-        ask("del", "pods/", "--prefix")
-        ask("put", "last", "")
-        ask("compact", str(c.row(0)["revision"]))
-        cleared("stays_packed", ask)
-        eventually(lambda: all(c.formats(i) == {2} for i in range(3)))
 
     def test_an_idle_member_with_a_hung_disk_is_not_counted_on(self) -> None:
         c = self.use(Cluster("conditions", settings=STEADY))

@@ -186,14 +186,6 @@ class SmallVolume(HostTest):
             self.write(c, range(1000, 1200))
         self.assertNotIn("No space left", c.log(0))
 
-    def test_snapshots_stay_packed_if_two_plain_ones_would_not_fit(self):
-        c = self.member()
-        self.write(c, range(9000))
-        c.settings += ("storage.snapshot_format=plain",)
-        c.restart(0)
-        eventually(lambda: "Snapshots stay packed" in c.log(0))
-        c.cli(0, "put", "still", "writable")
-
     def test_batches_with_random_names_are_deleted_in_their_grace_period(self):
         c = self.member()
         for batch in range(150):

@@ -1,4 +1,4 @@
-"""docs/operating/memory.md#similar-values: more keys than memory, through restarts, installs, backups and the way back."""
+"""docs/operating/memory.md#similar-values: more keys than memory, through restarts, installs and backups."""
 
 import contextlib
 import glob
@@ -31,11 +31,6 @@ def lines(numbers, version=0):
 
 
 class Packing(Cluster):
-    plain = frozenset()  # the members that hold the earlier format
-
-    def settings_of(self, i):
-        return ("storage.snapshot_format=plain",) if i in self.plain else ()
-
     def write(self, numbers, version=0, at=0):
         self.cli(at, "import", "-", "--timeout=60s", stdin=lines(numbers, version), timeout=200)
 
@@ -179,68 +174,6 @@ class SimilarValues(unittest.TestCase):
         eventually(lambda: c.healthy(0) and c.healthy(1))
         self.assertEqual(c.formats(0), set())
         c.write(range(4500, 5500))
-        c.plain = {2}  # nor does one that objects
-        c.start(2)
-        for i in range(2):
-            c.restart(i)
-        eventually(lambda: c.healthy(2))
-        c.write(range(5500, 5600))
-
-    def test_a_member_that_needs_plain_snapshots_is_remembered_while_it_is_down(self):
-        c = self.cluster(3, *LIMIT)
-        c.plain = {2}
-        c.restart(2)
-        eventually(lambda: not glob.glob(c.file("n?/packed")))
-        c.kill(2)
-        for i in range(2):
-            c.restart(i)
-        for version in range(8):
-            c.write(range(1000), version)
-        self.assertEqual([c.save(i) for i in range(2)], [2, 2])
-        self.assertLess(c.row(0)["store_bytes"], 43 * MIB)
-
-    def test_a_member_that_has_not_met_all_others_follows_a_leader_that_has(self):
-        c = self.cluster(3, *LIMIT)
-        eventually(lambda: len(glob.glob(c.file("n?/packed"))) == 3)
-        c.kill(2)
-        c.kill(0)
-        os.remove(c.file("n1/packed"))  # as if it were upgraded only now
-        c.start(0)
-        eventually(lambda: c.healthy(0) and c.healthy(1))
-        if c.leader() != 1:
-            c.admin(0, "leader", "transfer", "n2")
-        c.write(range(9000), at=1)
-        eventually(lambda: os.path.exists(c.file("n1/packed")))
-        c.admin(0, "leader", "transfer", "n1")
-        c.write(range(9000, 9100))
-
-    def test_a_lower_limit_does_not_overrule_a_member_that_is_down(self):
-        c = self.cluster(3)
-        c.plain = {2}
-        c.restart(2)
-        eventually(lambda: not glob.glob(c.file("n?/packed")))
-        c.write(range(5500))
-        c.kill(2)
-        c.settings += LIMIT
-        for i in range(2):
-            c.restart(i)
-        for i in range(2):
-            c.cli(i, "del", f"pods/00000{i}")
-            c.admin(i, "snapshot", "save", c.file("backup"), "--force")
-        self.assertEqual((c.formats(0), c.formats(1), glob.glob(c.file("n?/packed"))), ({2}, {2}, []))
-
-    def test_a_marker_from_before_a_rollback_does_not_keep_the_format(self):
-        c = self.cluster(3, *LIMIT)
-        c.plain = {0, 1}
-        for i in range(2):
-            c.restart(i)
-        eventually(lambda: not glob.glob(c.file("n?/packed")))
-        self.assertIn("memory limit", c.cli(0, "import", "-", stdin=lines(range(6000)), check=False).stderr)
-        eventually(lambda: c.row(2)["keys"] == c.row(0)["keys"])
-        c.kill(2)
-        pathlib.Path(c.file("n3/packed")).touch()
-        c.start(2)
-        eventually(lambda: not os.path.exists(c.file("n3/packed")))
 
     def test_only_monitors_see_what_packing_saves(self):
         c = self.enterContext(contextlib.closing(GuardedCluster("packing", 1)))
@@ -254,21 +187,10 @@ class SimilarValues(unittest.TestCase):
         self.assertGreater(min(saved(c.admin)), 2 * MIB)
         self.assertEqual(saved(lambda *words: c.cli(0, *words)), (0, 0))
 
-    def test_one_member_holds_the_earlier_format_for_all(self):
-        c = self.cluster(3)
-        c.write(range(1500))
-        self.assertEqual([c.save(i) for i in range(3)], [3, 3, 3])
-        c.plain = {2}
-        c.restart(2)
-        eventually(lambda: all(c.formats(i) == {2} for i in range(3)))  # without a further write
-        c.kill(2)
-        c.restart(0)
-        self.assertEqual([c.save(i) for i in range(2)], [2, 2])
-        c.plain = set()
-        c.start(2)
-        eventually(lambda: c.healthy(2) and [c.save(i) for i in range(3)] == [3, 3, 3])
-        self.assertTrue(c.cli(2, "export", "--prefix", "pods/").stdout == lines(range(1500)))
-        c.cli(0, "status", "--verify")
+    def test_the_setting_for_plain_snapshots_is_accepted_and_ignored(self):
+        c = self.cluster(1, "storage.snapshot_format=plain")
+        c.write(range(100))
+        self.assertEqual(c.save(0), 3)
 
 
 if __name__ == "__main__":

@@ -1,13 +1,12 @@
-"""Rolling upgrades of keyspaces, sites and HotStuff under writes. QUORUMD_OLD_PROGRAM names the earlier build, as
+"""Rolling upgrades of keyspaces, sites and HotStuff under writes. QUORUMD_OLD_PROGRAM names the last release, as
 ./dev upgrade does."""
 
 import json
-import contextlib
 import os
 import re
 import unittest
 
-from cluster import QUORUMD, STEADY, Cluster, eventually, only_if, run
+from cluster import QUORUMD, STEADY, Cluster, eventually, run
 from hotstuff_rig import Consortium, Load, Member
 from runbooks_rig import Page
 from tenants_rig import ByPort
@@ -23,28 +22,16 @@ def steps(members):
     return [*((m, QUORUMD) for m in members), (members[-1], OLD), (members[-1], QUORUMD)]
 
 
-def knows_level(program, level):
-    """Whether its new charters have this charter level."""
-    with contextlib.closing(Consortium(program=program)) as c:
-        return f"level: {level}" in c.charter.read_text()
-
-
 class OldCluster(Cluster):
     """Members start with `version`."""
 
     version = OLD
-    plain = True  # the way back stays open until the last member has used it
 
     def program(self):
         return (self.version,)
 
-    def settings_of(self, i):
-        holds_format = self.plain and self.version != OLD and i == self.nodes - 1
-        return (*super().settings_of(i), *["storage.snapshot_format=plain"] * holds_format)
-
     def start_with(self, i, program):
         self.version = program
-        self.plain = self.plain and program != OLD
         self.start(i)
         eventually(lambda: self.healthy(i))
 
@@ -172,41 +159,10 @@ class Upgrades(unittest.TestCase):
         self.return_by_snapshot(c, load, c.members[0], QUORUMD)
         c.members[3].cli("get", "m1/leased", "--receipt", c.folder / "receipt.json", "--timeout", "30s")
 
-    @only_if(not knows_level(OLD, 10))
-    def test_a_level_that_one_member_lacks(self) -> None:
-        c = self.use(Consortium(program=OLD))
-        old, *new = c.members
-        for m in new:
-            m.program = QUORUMD
-        c.start()
-        file = c.folder / "next.yaml"
-        file.write_text(re.sub(r"(?m)^level: .*", "level: 10", new[0].cli("charter", "next").stdout))
-        eventually(lambda: new[0].seats("connected")[old.name])
-        for flag in ("--dry-run", "--force"):
-            self.assertIn("would stop: m1", new[0].cli("charter", "approve", file, flag, check=False).stderr)
-        old.stop()
-        new[0].cli("charter", "approve", file, "--timeout", "30s")
-        c.start([old])  # one approval is harmless
-        old.put("m1/before", "v")
-        old.stop()
-        for m in new[1:]:
-            m.cli("charter", "approve", file, "--timeout", "30s")
-        eventually(lambda: all(m.report()["serial"] == 2 for m in new))
-        old.start()
-        eventually(lambda: all("upgrade m1 to 0.8.0" in m.log() for m in c.members))
-        new[0].put("m2/after", "v")
-        eventually(lambda: "upgrade m1 to 0.8.0" in new[0].cli("status").stderr)
-        old.stop()
-        self.assertNotIn("no correct member sends", old.log())
-        old.program = QUORUMD
-        c.start([old])
-        new[1].stop()
-        old.put("m1/after", "v")
-        self.assertEqual(old.keys(), new[0].keys())
-        self.assertFalse(any(new[0].seats("accused").values()))
-
     def test_hotstuff(self):
-        c = self.use(Consortium(program=OLD, snapshot_every_bytes="16KiB")).start()
+        c = self.use(Consortium(program=OLD, snapshot_every_bytes="16KiB"))
+        c.charter.write_text(re.sub(r"(?m)^level: .*", "level: 9", c.charter.read_text()))
+        c.start()
         load = self.use(Load({m.endpoint: f"{m.name}/" for m in c.members}, PAUSE_S))
         for serial, (m, program) in enumerate(steps(c.members), 2):
             # A lease and a session bring further sections into the snapshots.

@@ -12,8 +12,10 @@
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <format>
 #include <fstream>
 #include <iterator>
+#include <random>
 #include <thread>
 
 using namespace quorumd::testing;
@@ -390,12 +392,13 @@ TEST_CASE("a member without its snapshot fetches one as soon as its volume has r
   cluster c("disk_missing",
             {.nodes = 3,
              .set = {"storage.segment_bytes=1MiB", "storage.snapshot_every_bytes=1MiB", "storage.reserve_bytes=1MiB",
-                     "storage.trailing_entries=0", "limits.request_bytes_max=256KiB",
-                     "storage.snapshot_format=plain"}, // a compressed one would fit into the reserve
+                     "storage.trailing_entries=0", "limits.request_bytes_max=256KiB"},
              .data_root = disks_root("missing")});
   c.start_all();
   c.wait_all_healthy();
-  const auto words = make_words(150'000);
+  auto words = make_words(150'000);
+  std::mt19937_64 random; // a snapshot that compresses well would fit into the reserve
+  for (word& w : words) w.value = std::format("{:x}{:x}", random(), random());
   REQUIRE(c.anywhere({"import", "-"}, to_lines(words)).code == 0);
   c.check_all_hold(words);
   const std::size_t victim = c.follower();

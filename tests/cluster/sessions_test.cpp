@@ -48,7 +48,6 @@ TEST_CASE("a repeated put takes effect once") {
   done(c.anywhere({"status", "--verify"}));
 }
 
-// A new cluster supports no version without sessions, so the first one does not wait for a member that is away.
 TEST_CASE("sessions begin although a member has never started") {
   cluster c("sessions_begin");
   c.start(0);

@@ -57,12 +57,10 @@ struct traffic {
   std::uint64_t wire = 0;
 };
 
-cluster_options with(const std::string& compression) {
+cluster_options short_log() {
   cluster_options o;
-  o.set = {"storage.segment_bytes=1MiB",      "storage.snapshot_every_bytes=1MiB",
-           "storage.trailing_entries=100",    "storage.reserve_bytes=1MiB",
-           "limits.request_bytes_max=256KiB", "raft.snapshot_compression=" + compression,
-           "storage.snapshot_format=plain"};
+  o.set = {"storage.segment_bytes=1MiB", "storage.snapshot_every_bytes=1MiB", "storage.trailing_entries=100",
+           "storage.reserve_bytes=1MiB", "limits.request_bytes_max=256KiB"};
   o.steady = true;
   return o;
 }
@@ -70,28 +68,18 @@ cluster_options with(const std::string& compression) {
 } // namespace
 
 TEST_CASE("a member that was away gets a compressed snapshot") {
-  cluster c("snapshot_zstd", with("zstd"));
+  cluster c("snapshot_zstd", short_log());
   c.start_all();
   std::vector<word> words;
   leave_behind(c, words);
   const traffic sent(c);
-  CHECK(sent.file > 500'000);
-  CHECK(sent.wire < sent.file / 2);
+  CHECK(sent.file > 0);
+  CHECK(sent.wire == sent.file); // the file is compressed already
   // A follower sends it, because the leader has other work.
   const std::size_t leader = c.wait_leader();
   REQUIRE(c.logged_within(leader, " has sent n", seconds(20)));
   const command_result own = c.anywhere({"latency", "--node", c.node_name(leader), "--output", "json"});
   CHECK(reading(own.output, "snapshot.sent_bytes") == 0);
-}
-
-TEST_CASE("without compression, a member that was away gets the plain snapshot") {
-  cluster c("snapshot_none", with("none"));
-  c.start_all();
-  std::vector<word> words;
-  leave_behind(c, words);
-  const traffic sent(c);
-  CHECK(sent.file > 500'000);
-  CHECK(sent.wire == sent.file);
 }
 
 } // namespace quorumd::testing

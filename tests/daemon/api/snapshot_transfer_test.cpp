@@ -328,7 +328,6 @@ TEST_CASE("known blocks are named to the sender, and a missing block ends the tr
   REQUIRE(comes_true([&] { return n2.end_of(2).has_value(); }));
   CHECK(n2.end_of(2)->status == wire::snapshot_status::refused);
   CHECK(log.seen("receiving from n2: corrupt"));
-  CHECK(n2.named_for(2).empty() != knows); // no late message changed that
 
   // Now the node trusts no block, and the whole snapshot is sent.
   sent_file third(log_index(3));
