@@ -50,7 +50,8 @@ void throw_exception_from_error(propose_error error, const boost::source_locatio
   boost::throw_exception(std::runtime_error(describe(error)), where);
 }
 
-core::core(options o, initial_state s) {
+core::core(options o, initial_state s)
+    : settings_(o) {
   if (const std::optional<std::string> error = validate(s))
     invariant_broken("validate(initial_state)", error->c_str(), __FILE__, __LINE__);
   state_ = std::make_unique<state>(o, std::move(s));

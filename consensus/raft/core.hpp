@@ -244,6 +244,9 @@ class core {
   [[nodiscard]] bool has_ready() const;
 
   // --- state --------------------------------------------------------------------------------------------------
+  [[nodiscard]] const options& settings() const { return settings_; }
+  [[nodiscard]] group_id group() const { return settings_.group; }
+  [[nodiscard]] node_id self() const { return settings_.self; }
   [[nodiscard]] soft_state soft() const;
   [[nodiscard]] bool has_withdrawn() const;
   [[nodiscard]] hard_state hard() const;
@@ -269,6 +272,7 @@ class core {
 
  private:
   struct state;
+  const options settings_;
   std::unique_ptr<state> state_;
 };
 

@@ -21,6 +21,7 @@ struct soft_state {
   /// The leader has committed an entry of its own term, so it may serve reads.
   bool serving = false;
 
+  [[nodiscard]] bool leads() const { return role == raft::role::leader; }
   friend bool operator==(const soft_state&, const soft_state&) = default;
 };
 

@@ -90,7 +90,7 @@ class server final : private node::process_reports {
     if (const ended_with code = listen()) return *code;
     for (auto& l : loops_) l->start();
     if (const ended_with code = join_cluster()) return end(*code);
-    if (how_.campaigns_first) node_->call([this](node::keyspace&) { node_->the_raft().context().core.campaign(); });
+    if (how_.campaigns_first) node_->call([this](node::keyspace&) { node_->the_raft().core().campaign(); });
     int signal = catch_up();
     if (signal == 0) {
       boost::asio::co_spawn(home().get_executor(), serve_clients(), boost::asio::use_future).get();

@@ -1,5 +1,11 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
+#include "daemon/health/board.hpp"
+#include "daemon/node/common/members/group_board.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/control/currency_probe.hpp"
 #include "daemon/node/control/group_router.hpp"
 #include "daemon/node/control/leaders/leader_placement.hpp"
@@ -7,7 +13,13 @@
 #include "daemon/node/control/members/member_memory.hpp"
 #include "daemon/node/control/members/member_requests.hpp"
 #include "daemon/node/control/members/membership_guard.hpp"
+#include "daemon/node/keyspace/state_machine.hpp"
+#include "daemon/node/raft/raft_options.hpp"
 #include "daemon/node/raft/raft_ordering.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/readiness.hpp"
+#include "wire/handshake.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <string>
 
@@ -20,7 +32,9 @@ class group_set;
 /// of the first group's log, so it supervises that group, and belongs to its loop.
 class control_plane final : public raft_supervisor {
  public:
-  control_plane(group& first, raft_ordering& its_raft, group_set& groups, peer_registry& streams);
+  control_plane(const turn_context& turn, const raft_ordering_options& options, const raft_resources& outside,
+                state_machine& machine, group& first, raft_ordering& its_raft, group_set& groups,
+                peer_registry& streams);
 
   /// For the simulator.
   [[nodiscard]] member_admin& admin() { return admin_; }
@@ -48,9 +62,19 @@ class control_plane final : public raft_supervisor {
   void report_joining();
   void look_at_learners();
   /// By the applied roster; 0: it names no number.
-  [[nodiscard]] std::size_t group_count() const { return context_.state.members().roster().groups.count; }
+  [[nodiscard]] std::size_t group_count() const { return state_.members().roster().groups.count; }
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const wire::local_identity& identity_;
+  raft::core& core_;
+  const raft::soft_state& soft_;
+  peer_map& peers_;
+  wire::peer_sender& transport_;
+  storage::wal& wal_;
+  group_board& board_;
+  const applier& state_;
+  const readiness& ready_;
+  health::board& conditions_;
   raft_cluster& cluster_;
   const tenant_table& tenants_;
   log_driver& log_;

@@ -2,7 +2,7 @@
 
 #include "coro/clock.hpp"
 #include "daemon/node/keyspace/keyspace_options.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/raft_options.hpp"
 
 #include <chrono>
 

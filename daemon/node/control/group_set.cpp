@@ -79,10 +79,12 @@ void group_set::build_raft(const group_options& o, group::origin state, const ra
     return std::make_unique<raft_ordering>(o, resources, turn, machine, core);
   });
   auto& its_raft = dynamic_cast<raft_ordering&>(s.replica->the_ordering());
-  if (id == wire::first_group)
-    s.supervisor = std::make_unique<control_plane>(*s.replica, its_raft, *this, streams_);
+  if (id == wire::first_group) // it refers to the options, so it gets the lasting ones
+    s.supervisor = std::make_unique<control_plane>(s.replica->context(), options_, resources, s.replica->keyspaces(),
+                                                   *s.replica, its_raft, *this, streams_);
   else
-    s.supervisor = std::make_unique<group_agent>(*s.replica, its_raft);
+    s.supervisor =
+        std::make_unique<group_agent>(s.replica->context(), resources, s.replica->keyspaces(), *s.replica, its_raft);
   its_raft.members().set_supervisor(*s.supervisor);
 }
 

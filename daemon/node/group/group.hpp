@@ -83,6 +83,7 @@ class group final : public keyspace_host {
   [[nodiscard]] coro::task<void> end();
 
   [[nodiscard]] ordering& the_ordering() const { return *ordering_; }
+  [[nodiscard]] const turn_context& context() const { return context_; }
   [[nodiscard]] keyspace_set& keyspaces() { return keyspaces_; }
   [[nodiscard]] quorumd::node::keyspace_totals keyspace_totals() const { return keyspaces_.totals(); }
   [[nodiscard]] const apply_queues& queues() { return keyspaces_.queues(); }

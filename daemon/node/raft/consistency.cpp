@@ -18,11 +18,10 @@ bool contains(const std::vector<std::string>& names, const std::string& name) {
 } // namespace
 
 void consistency::maintain(coro::time_point now) {
-  if (context_.options.consistency.every <= context_.options.consistency.every.zero()) return;
-  if (next_ == coro::time_point())
-    next_ = now + std::min<coro::duration>(context_.options.consistency.every, after_start);
+  if (every_ <= every_.zero()) return;
+  if (next_ == coro::time_point()) next_ = now + std::min<coro::duration>(every_, after_start);
   if (now < next_) return;
-  next_ = now + context_.options.consistency.every;
+  next_ = now + every_;
   status_.collect(now, [this](const std::vector<client::status_row>& rows) { compare(rows); });
 }
 
@@ -70,10 +69,10 @@ void consistency::compare(const std::vector<client::status_row>& answers) {
   for (const client::status_row& r : rows)
     if (r.error.empty() && contains(v.differ, r.name)) corrupt_[r.id] = describe(v, r.name);
   note_further_groups(answers);
-  if (const std::string& self = context_.options.self.name; contains(v.differ, self)) {
-    if (const std::string why = describe(v, self); context_.health.judge(why)) snapshots_.state_lost(why);
+  if (const std::string& self = identity_.name; contains(v.differ, self)) {
+    if (const std::string why = describe(v, self); health_.judge(why)) snapshots_.state_lost(why);
   } else if (contains(v.same, self) && v.majority) {
-    context_.health.judge({});
+    health_.judge({});
   }
 }
 

@@ -2,11 +2,12 @@
 
 #include "consensus/types/ids.hpp"
 #include "coro/clock.hpp"
+#include "daemon/node/group/replica_health.hpp"
 #include "daemon/node/group/status_collector.hpp"
-#include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/snapshots/snapshot_service.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/protocol/verification.hpp"
+#include "wire/handshake.hpp"
 
 #include <map>
 #include <string>
@@ -21,8 +22,11 @@ namespace quorumd::node {
 /// corrupt. Every member judges by itself. Belongs to the group's loop.
 class consistency {
  public:
-  consistency(const raft_context& c, status_collector& status, snapshot_service& snapshots)
-      : context_(c)
+  consistency(const wire::local_identity& identity, coro::duration every, replica_health& health,
+              status_collector& status, snapshot_service& snapshots)
+      : identity_(identity)
+      , every_(every)
+      , health_(health)
       , status_(status)
       , snapshots_(snapshots) {}
 
@@ -38,7 +42,9 @@ class consistency {
   void compare(const std::vector<client::status_row>& answers);
   [[nodiscard]] std::string describe(const client::verification& v, const std::string& who) const;
 
-  const raft_context& context_;
+  const wire::local_identity& identity_;
+  const coro::duration every_;
+  replica_health& health_;
   status_collector& status_;
   snapshot_service& snapshots_;
   coro::time_point next_;

@@ -25,25 +25,30 @@ void withhold(group_id group, std::vector<raft::outgoing>& messages, const std::
 }
 
 // Gathered appends leave most of the leader's window free.
-log_driver::log_driver(const raft_context& c, const std::vector<node_id>& witnesses, snapshot_pace& pace)
-    : context_(c)
+log_driver::log_driver(const turn_context& turn, coro::duration gather_max, raft::core& core,
+                       wire::peer_sender& transport, storage::wal& wal, const std::vector<node_id>& witnesses,
+                       snapshot_pace& pace)
+    : turn_(turn)
+    , core_(core)
+    , transport_(transport)
+    , wal_(wal)
     , witnesses_(witnesses)
     , pace_(pace)
-    , spare_({.time = c.options.gather_max,
-              .writes = c.options.raft.inflight_appends_max / 4,
-              .bytes = c.options.raft.inflight_bytes_max / 16}) {
-  gathered_.commit = c.core.commit();
+    , spare_({.time = gather_max,
+              .writes = core.settings().inflight_appends_max / 4,
+              .bytes = core.settings().inflight_bytes_max / 16}) {
+  gathered_.commit = core.commit();
 }
 
 void log_driver::send(std::vector<raft::outgoing>& messages) {
   if (messages.empty()) return;
-  withhold(context_.group(), messages, witnesses_);
-  context_.outside.transport.send(context_.group(), messages);
+  withhold(core_.group(), messages, witnesses_);
+  transport_.send(core_.group(), messages);
 }
 
 /// Whether the write only continues the log with a leader's entries.
 bool log_driver::only_appends(const raft::ready& r) const {
-  return context_.core.soft().role == raft::role::follower && !r.hard && !r.install && !r.entries.empty() &&
+  return core_.soft().role == raft::role::follower && !r.hard && !r.install && !r.entries.empty() &&
          r.entries.front().index() == last_entry_.next();
 }
 
@@ -52,14 +57,14 @@ void log_driver::persist(raft::ready& r) {
   if (only_appends(r)) {
     std::size_t bytes = 0;
     for (const entry& e : r.entries) bytes += e.encoded().size();
-    gathers = spare_.gathers(r.entries.back().index(), bytes, context_.stages.turn()) && !saving_;
+    gathers = spare_.gathers(r.entries.back().index(), bytes, turn_.stages.turn()) && !saving_;
   } else {
     flush();
     spare_.reset();
   }
   if (!r.after_persist.empty())
     held_back_.push_back(
-        {r.number, std::move(r.after_persist), gathers ? std::nullopt : std::optional(context_.stages.turn())});
+        {r.number, std::move(r.after_persist), gathers ? std::nullopt : std::optional(turn_.stages.turn())});
   if (saving_ && !saving_->number) saving_ = {r.number, r.commit};
   if (!r.entries.empty()) last_entry_ = r.entries.back().index();
   gathered_.number = r.number;
@@ -74,63 +79,61 @@ void log_driver::persist(raft::ready& r) {
 }
 
 void log_driver::end_turn() {
-  spare_.committed(context_.core.commit(), context_.stages.turn());
-  if (spare_.due() <= context_.stages.turn()) flush();
+  spare_.committed(core_.commit(), turn_.stages.turn());
+  if (spare_.due() <= turn_.stages.turn()) flush();
 }
 
 void log_driver::flush() {
   if (!gathered_.number) return;
   spare_.flushed();
-  if (!timed_write_) timed_write_ = {gathered_.number, context_.loop.now()};
-  gathered_.group = context_.group();
-  context_.outside.wal.submit(std::move(gathered_));
+  if (!timed_write_) timed_write_ = {gathered_.number, turn_.loop.now()};
+  gathered_.group = core_.group();
+  wal_.submit(std::move(gathered_));
   gathered_.number = {}; // NOLINT(bugprone-use-after-move): the log leaves an empty vector for reuse
   gathered_.entries.clear();
 }
 
 void log_driver::close() {
   flush();
-  const log_index commit = std::min(context_.core.commit(), context_.core.persisted_index());
+  const log_index commit = std::min(core_.commit(), core_.persisted_index());
   if (commit <= gathered_.commit) return;
-  context_.outside.wal.submit(
-      {.group = context_.group(), .number = {}, .hard = {}, .install = {}, .entries = {}, .commit = commit});
+  wal_.submit({.group = core_.group(), .number = {}, .hard = {}, .install = {}, .entries = {}, .commit = commit});
 }
 
 void log_driver::save_commit() {
   if (saving_) {
-    saves_again_ = saving_->number && saving_->commit < context_.core.commit();
+    saves_again_ = saving_->number && saving_->commit < core_.commit();
     return;
   }
   saving_ = commit_write{};
-  context_.core.save_commit();
+  core_.save_commit();
 }
 
 void log_driver::time_write() {
-  if (!timed_write_) context_.core.save_commit();
+  if (!timed_write_) core_.save_commit();
 }
 
 void log_driver::restart_timers() {
-  if (timed_write_) timed_write_->submitted = context_.loop.now() - last_write_;
+  if (timed_write_) timed_write_->submitted = turn_.loop.now() - last_write_;
   for (held_back& h : held_back_) h.taken.reset();
 }
 
 void log_driver::persisted(raft::write_number up_to) {
-  const log_index before = context_.core.persisted_index();
-  context_.core.persisted(up_to);
-  if (const log_index now = context_.core.persisted_index(); now > before && now <= context_.core.commit())
-    spare_.was_not_needed();
+  const log_index before = core_.persisted_index();
+  core_.persisted(up_to);
+  if (const log_index now = core_.persisted_index(); now > before && now <= core_.commit()) spare_.was_not_needed();
   if (saving_ && saving_->number && saving_->number <= up_to) {
     saved_commit_ = saving_->commit;
     saving_.reset();
     if (std::exchange(saves_again_, false)) save_commit();
   }
   if (timed_write_ && timed_write_->number <= up_to) {
-    last_write_ = context_.loop.now() - timed_write_->submitted;
+    last_write_ = turn_.loop.now() - timed_write_->submitted;
     pace_.log_took(last_write_);
     timed_write_.reset();
     ++writes_timed_;
   }
-  context_.stages.persisted(context_.core.persisted_index());
+  turn_.stages.persisted(core_.persisted_index());
   while (!held_back_.empty() && held_back_.front().number <= up_to) {
     note_hold(held_back_.front());
     send(held_back_.front().messages);
@@ -143,29 +146,28 @@ void log_driver::note_hold(held_back& h) {
   if (!h.taken) return;
   for (raft::outgoing& m : h.messages)
     if (auto* r = std::get_if<raft::append_response>(&m.message))
-      r->held_us =
-          static_cast<std::uint32_t>(std::min<std::int64_t>(context_.stages.held(*h.taken).count(), UINT32_MAX));
+      r->held_us = static_cast<std::uint32_t>(std::min<std::int64_t>(turn_.stages.held(*h.taken).count(), UINT32_MAX));
 }
 
 coro::task<void> log_driver::read(raft::load_request r) {
-  auto entries = co_await context_.outside.wal.read(context_.group(), r.first, r.last, r.bytes_max);
+  auto entries = co_await wal_.read(core_.group(), r.first, r.last, r.bytes_max);
   if (entries) {
-    context_.core.loaded(r.ticket, std::move(*entries));
-    context_.wake.set();
+    core_.loaded(r.ticket, std::move(*entries));
+    turn_.wake.set();
   } else if (entries.error().code == storage::error_code::compacted) {
-    context_.core.loaded(r.ticket, {}); // a snapshot has replaced them
-    context_.wake.set();
+    core_.loaded(r.ticket, {}); // a snapshot has replaced them
+    turn_.wake.set();
   } else if (entries.error().code != storage::error_code::stopped) {
     const bool corrupt = entries.error().code == storage::error_code::corrupt;
-    context_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk, entries.error().message());
+    turn_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk, entries.error().message());
   }
 }
 
 void log_driver::failed(const storage::error& e) {
   if (e.code == storage::error_code::corrupt)
-    context_.fatal.fatal(coro::fatal_cause::corruption, e.message());
+    turn_.fatal.fatal(coro::fatal_cause::corruption, e.message());
   else
-    context_.fatal.fatal(coro::fatal_cause::disk, "the log cannot be written: " + e.message());
+    turn_.fatal.fatal(coro::fatal_cause::disk, "the log cannot be written: " + e.message());
 }
 
 } // namespace quorumd::node

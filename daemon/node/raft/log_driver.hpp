@@ -1,9 +1,12 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
 #include "coro/task.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/raft/spare_follower.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -20,7 +23,8 @@ void withhold(group_id group, std::vector<raft::outgoing>& messages, const std::
 /// core asks for. Messages that depend on a write leave once the write is durable. Belongs to the group's loop.
 class log_driver {
  public:
-  log_driver(const raft_context& c, const std::vector<node_id>& witnesses, snapshot_pace& pace);
+  log_driver(const turn_context& turn, coro::duration gather_max, raft::core& core, wire::peer_sender& transport,
+             storage::wal& wal, const std::vector<node_id>& witnesses, snapshot_pace& pace);
 
   /// Sends the messages now.
   void send(std::vector<raft::outgoing>& messages);
@@ -40,13 +44,15 @@ class log_driver {
   void save_commit();
   /// The commit index of the last save_commit() that is complete. A restart applies the log at least so far.
   [[nodiscard]] log_index saved_commit() const { return saved_commit_; }
-  /// Whether a recent write took longer than raft_context::slow_write().
-  [[nodiscard]] bool is_slow() const { return last_write_ > context_.slow_write(); }
+  /// A leader with longer writes might step down. A write may wait for another one, so half the limit counts.
+  [[nodiscard]] coro::duration slow_write() const { return turn_.clock.tick() * core_.settings().disk_stall_ticks / 2; }
+  /// Whether a recent write took longer.
+  [[nodiscard]] bool is_slow() const { return last_write_ > slow_write(); }
   /// Makes is_slow() current, after which writes_timed() grows. An idle log gets a write for that.
   void time_write();
   [[nodiscard]] std::uint64_t writes_timed() const { return writes_timed_; }
   /// Reads old entries for the core.
-  void load(const raft::load_request& r) { context_.tasks.spawn(read(r)); }
+  void load(const raft::load_request& r) { turn_.tasks.spawn(read(r)); }
   /// The log cannot be written any more.
   void failed(const storage::error& e);
 
@@ -69,7 +75,10 @@ class log_driver {
   [[nodiscard]] bool only_appends(const raft::ready& r) const;
   void note_hold(held_back& h);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  raft::core& core_;
+  wire::peer_sender& transport_;
+  storage::wal& wal_;
   const std::vector<node_id>& witnesses_; ///< these members get no commands
   snapshot_pace& pace_;                   ///< learns how long the log takes
   spare_follower spare_;

@@ -1,12 +1,16 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/group/peer_event.hpp"
 #include "daemon/node/raft/raft_cluster.hpp"
-#include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/snapshots/snapshot_service.hpp"
 #include "daemon/node/raft/timing/timing_service.hpp"
 #include "daemon/node/raft/writes/write_path.hpp"
 #include "daemon/node/state/recovery/entry_lender.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <utility>
 
@@ -15,15 +19,19 @@ namespace quorumd::node {
 /// Hands the messages of the other members to the part that each is for. Belongs to the group's loop.
 class peer_dispatcher {
  public:
-  peer_dispatcher(const raft_context& c, timing_service& timing, write_path& writes, raft_cluster& cluster,
-                  snapshot_service& snapshots)
-      : context_(c)
+  peer_dispatcher(const turn_context& turn, coro::duration slow_write, raft::core& core, const raft::soft_state& soft,
+                  peer_map& peers, wire::peer_sender& transport, storage::wal& wal, timing_service& timing,
+                  write_path& writes, raft_cluster& cluster, snapshot_service& snapshots)
+      : turn_(turn)
+      , slow_write_(slow_write)
+      , core_(core)
+      , soft_(soft)
+      , peers_(peers)
       , timing_(timing)
       , writes_(writes)
       , cluster_(cluster)
       , snapshots_(snapshots)
-      , group_(c.options.raft.group)
-      , lender_(c.outside.wal, c.outside.transport, c.tasks) {}
+      , lender_(wal, transport, turn.tasks) {}
 
   void take(peer_event& e);
 
@@ -36,19 +44,19 @@ class peer_dispatcher {
   void receive(node_id from, wire::forward_reply m) { writes_.take(from, std::move(m)); }
   void receive(node_id from, const wire::snapshot_credit& m) { snapshots_.sender().take(from, m); }
   void receive(node_id from, wire::snapshot_chunk m) {
-    if (!context_.core.has_withdrawn()) snapshots_.installer().take(from, std::move(m));
+    if (!core_.has_withdrawn()) snapshots_.installer().take(from, std::move(m));
   }
   void receive(node_id from, wire::snapshot_known m) {
-    if (m.group == group_) snapshots_.sender().take(from, std::move(m));
+    if (m.group == core_.group()) snapshots_.sender().take(from, std::move(m));
   }
   void receive(node_id from, const wire::snapshot_order& m) {
-    if (m.group == group_) snapshots_.sender().start(from, m);
+    if (m.group == core_.group()) snapshots_.sender().start(from, m);
   }
   void receive(node_id from, const wire::snapshot_report& m) {
-    if (m.group == group_) snapshots_.delegation().take(from, m);
+    if (m.group == core_.group()) snapshots_.delegation().take(from, m);
   }
   void receive(node_id from, const wire::entry_query& m) {
-    if (m.group == group_) lender_.take(from, m);
+    if (m.group == core_.group()) lender_.take(from, m);
   }
   void receive(node_id, const wire::entry_answer&) {}     // too late: this node runs
   void receive(node_id, const wire::hotstuff_message&) {} // no member of a Raft cluster sends one
@@ -57,12 +65,15 @@ class peer_dispatcher {
   void receive(node_id from, const wire::relay_request& m) { cluster_.supervisor().take(from, m); }
   void receive(node_id from, const wire::relay_reply& m) { cluster_.supervisor().take(from, m); }
 
-  const raft_context context_;
+  const turn_context& turn_;
+  const coro::duration slow_write_;
+  raft::core& core_;
+  const raft::soft_state& soft_;
+  peer_map& peers_;
   timing_service& timing_;
   write_path& writes_;
   raft_cluster& cluster_;
   snapshot_service& snapshots_;
-  const group_id group_;
   entry_lender lender_;
 };
 

@@ -16,25 +16,36 @@ constexpr std::size_t corruption_text_max = 512;
 constexpr auto compare_clocks_every = std::chrono::seconds(60);
 } // namespace
 
-raft_cluster::raft_cluster(const raft_context& c, timing_service& timing, snapshot_service& snapshots,
-                           const std::vector<entry>& logged)
-    : context_(c)
+raft_cluster::raft_cluster(const turn_context& turn, const raft_ordering_options& options,
+                           const raft_resources& outside, raft::core& core, const raft::soft_state& soft,
+                           peer_map& peers, state_machine& machine, replica_health& health, timing_service& timing,
+                           snapshot_service& snapshots, const std::vector<entry>& logged)
+    : turn_(turn)
+    , core_(core)
+    , soft_(soft)
+    , peers_(peers)
+    , transport_(outside.transport)
+    , board_(outside.board)
+    , reports_(outside.reports)
+    , stores_(machine.queues())
+    , state_(machine.state_to_change())
+    , health_(health)
     , timing_(timing)
     , snapshots_(snapshots)
-    , incarnations_(c)
-    , tracker_(c, logged)
-    , lagging_(c)
-    , status_({.self = c.self(), .group = c.group(), .transport = c.outside.transport, .source = *this})
-    , consistency_(c, status_, snapshots)
-    , commits_(c.core.commit()) {}
+    , incarnations_(turn.observer, options.self, core, peers, machine.state_to_change())
+    , tracker_(turn, options.self, options.introduced, core, peers, machine.state_to_change(), logged)
+    , lagging_(turn, core, soft, peers, outside.transport, machine.queues(), machine.state_to_change())
+    , status_({.self = core.self(), .group = core.group(), .transport = outside.transport, .source = *this})
+    , consistency_(options.self, options.consistency.every, health, status_, snapshots)
+    , commits_(core.commit()) {}
 
 void raft_cluster::follow_members() {
   std::vector<node_id> others;
   for (const auto& [id, record] : tracker_.in_force().records)
-    if (id != context_.options.raft.self) others.push_back(id);
-  context_.stages.follow(others);
+    if (id != core_.self()) others.push_back(id);
+  turn_.stages.follow(others);
   timing_.members_changed();
-  tracker_.follow(context_.clock.ticks());
+  tracker_.follow(turn_.clock.ticks());
   supervisor_->members_changed();
 }
 
@@ -43,50 +54,50 @@ bool raft_cluster::are_clocks_due(coro::time_point now) const {
   const coro::duration waited = now - status_.asked_at();
   if (waited >= compare_clocks_every) return true;
   if (waited < std::chrono::seconds(2)) return false;
-  if (context_.leads() && status_.is_time_disputed()) return true; // its writes have no times meanwhile
-  const kv::copies* const copies = context_.state.store().copies();
+  if (soft_.leads() && status_.is_time_disputed()) return true; // its writes have no times meanwhile
+  const kv::copies* const copies = state_.store().copies();
   if (copies == nullptr || copies->all().empty()) return false;
-  const calendar_bounds time = calendar(context_.loop.timers().the_clock().calendar_ms());
+  const calendar_bounds time = calendar(turn_.loop.calendar_ms());
   return time.latest_ms - time.earliest_ms > 1000;
 }
 
 void raft_cluster::learn_time() {
-  if (context_.admitted.is_closed()) return;
-  status_.learn_time(context_.loop.timers().the_clock().calendar_ms(), context_.loop.now());
+  if (turn_.admitted.is_closed()) return;
+  status_.learn_time(turn_.loop.calendar_ms(), turn_.loop.now());
 }
 
 void raft_cluster::maintain() {
-  const coro::time_point now = context_.loop.now();
-  commits_.record(context_.core.commit(), now);
+  const coro::time_point now = turn_.loop.now();
+  commits_.record(core_.commit(), now);
   status_.expire(now);
-  if (tracker_.forget_removed(context_.clock.ticks())) supervisor_->members_changed();
+  if (tracker_.forget_removed(turn_.clock.ticks())) supervisor_->members_changed();
   supervisor_->maintain();
-  if (!context_.admitted.is_closed() && !context_.options.raft.witness) consistency_.maintain(now);
-  const bool needs_time = context_.group() == wire::first_group || context_.leads(); // for its time stamps
-  if (needs_time && !context_.admitted.is_closed() && context_.soft.leader) {
+  if (!turn_.admitted.is_closed() && !core_.settings().witness) consistency_.maintain(now);
+  const bool needs_time = core_.group() == wire::first_group || soft_.leads(); // for its time stamps
+  if (needs_time && !turn_.admitted.is_closed() && soft_.leader) {
     if (std::exchange(has_new_stream_, false)) learn_time();
     if (are_clocks_due(now)) status_.collect(now, [](const std::vector<client::status_row>&) {});
   }
-  if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
+  if (soft_.serving) incarnations_.maintain(turn_.clock.ticks());
 }
 
 void raft_cluster::post_standing(bool is_ready) {
-  if (const roster& applied = context_.state.members().roster(); !applied.members.joint()) {
+  if (const roster& applied = state_.members().roster(); !applied.members.joint()) {
     standing_.follows = applied.groups.follows;
     standing_.voters = applied.members.voters;
   }
   standing_.sole_copy = has_sole_copy();
-  standing_.leader = context_.soft.leader;
-  standing_.term = context_.soft.term;
-  standing_.commit = context_.core.commit();
+  standing_.leader = soft_.leader;
+  standing_.term = soft_.term;
+  standing_.commit = core_.commit();
   standing_.earlier_commit = commits_.earlier();
-  standing_.applied = context_.machine.queues().applied();
+  standing_.applied = stores_.applied();
   standing_.ready = is_ready;
-  standing_.corrupt = context_.admitted.corrupt().substr(0, corruption_text_max);
-  standing_.marks = context_.machine.queues().marks();
+  standing_.corrupt = turn_.admitted.corrupt().substr(0, corruption_text_max);
+  standing_.marks = stores_.marks();
   if (standing_.marks.size() > posted_marks)
     standing_.marks.erase(standing_.marks.begin(), standing_.marks.end() - posted_marks);
-  context_.outside.board.post(context_.options.raft.group, standing_);
+  board_.post(core_.group(), standing_);
 }
 
 void raft_cluster::end() {
@@ -103,7 +114,7 @@ void raft_cluster::take(node_id from, const wire::status_query& m) {
 void raft_cluster::take(node_id from, const wire::status_answer& m) {
   wire::decoded<client::status_row> row = client::decode_status(m.row);
   if (row.has_value() && supervisor_->take(from, m.id, *row)) return;
-  status_.answered(context_.loop.now(), from, m.id, std::move(row));
+  status_.answered(turn_.loop.now(), from, m.id, std::move(row));
 }
 
 // --- clients ---
@@ -115,20 +126,19 @@ client::members_reply raft_cluster::members() const {
 }
 
 client::status_row raft_cluster::own_status() const {
-  client::status_row row = context_.health.row();
-  const raft::soft_state soft = context_.core.soft();
+  client::status_row row = health_.row();
+  const raft::soft_state soft = core_.soft();
   row.sole_copy = has_sole_copy();
   row.role = soft.role;
   row.leader = soft.leader;
   row.term = soft.term;
-  row.commit = context_.core.commit();
+  row.commit = core_.commit();
   row.earlier_commit = commits_.earlier();
-  row.clock_skew_ms = status_.own_skew_ms(row.calendar_ms, context_.loop.now());
+  row.clock_skew_ms = status_.own_skew_ms(row.calendar_ms, turn_.loop.now());
   row.timing = timing_.report();
-  for (const auto& [id, a] : context_.outside.transport.absent()) {
+  for (const auto& [id, a] : transport_.absent()) {
     if (a.why == wire::absence::cause::split) row.split = a.reason;
-    if (raft::is_voter(context_.core.members(), id) && !context_.outside.transport.connected(id))
-      row.unreached.push_back(id);
+    if (raft::is_voter(core_.members(), id) && !transport_.connected(id)) row.unreached.push_back(id);
   }
   supervisor_->describe(row);
   return row;
@@ -136,15 +146,15 @@ client::status_row raft_cluster::own_status() const {
 
 /// Only a witness lets a leader commit without a second copy.
 bool raft_cluster::has_sole_copy() const {
-  if (witnesses().empty() || !context_.core.soft().serving) return false;
-  return std::ranges::none_of(context_.core.progress(), [this](const raft::peer_progress& p) {
-    return p.match >= context_.core.commit() && raft::is_voter(context_.core.members(), p.id) &&
+  if (witnesses().empty() || !core_.soft().serving) return false;
+  return std::ranges::none_of(core_.progress(), [this](const raft::peer_progress& p) {
+    return p.match >= core_.commit() && raft::is_voter(core_.members(), p.id) &&
            std::ranges::count(witnesses(), p.id) == 0;
   });
 }
 
 void raft_cluster::collect_status(status_receiver done) {
-  status_.collect(context_.loop.now(), [this, done = std::move(done)](std::vector<client::status_row> rows) {
+  status_.collect(turn_.loop.now(), [this, done = std::move(done)](std::vector<client::status_row> rows) {
     for (client::status_row& r : rows)
       if (!r.error.empty()) supervisor_->describe(r);
     done(rows);
@@ -152,8 +162,8 @@ void raft_cluster::collect_status(status_receiver done) {
 }
 
 std::string_view raft_cluster::leader_address() const {
-  const auto found = context_.peers.find(context_.soft.leader);
-  return found == context_.peers.end() ? std::string_view() : found->second.client_address;
+  const auto found = peers_.find(soft_.leader);
+  return found == peers_.end() ? std::string_view() : found->second.client_address;
 }
 
 } // namespace quorumd::node

@@ -1,16 +1,26 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
 #include "daemon/node/common/members/cluster_view.hpp"
+#include "daemon/node/common/members/group_board.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/members/process_reports.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/group/replica_health.hpp"
 #include "daemon/node/group/status_collector.hpp"
+#include "daemon/node/keyspace/state_machine.hpp"
 #include "daemon/node/raft/commit_history.hpp"
 #include "daemon/node/raft/consistency.hpp"
 #include "daemon/node/raft/members/incarnation_recorder.hpp"
 #include "daemon/node/raft/members/lagging_members.hpp"
 #include "daemon/node/raft/members/member_tracker.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/raft_options.hpp"
 #include "daemon/node/raft/raft_supervisor.hpp"
 #include "daemon/node/raft/snapshots/snapshot_service.hpp"
 #include "daemon/node/raft/timing/timing_service.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <map>
 #include <string>
@@ -23,7 +33,9 @@ namespace quorumd::node {
 class raft_cluster final : public cluster_view, public status_source {
  public:
   /// `logged`: see member_tracker.
-  raft_cluster(const raft_context& c, timing_service& timing, snapshot_service& snapshots,
+  raft_cluster(const turn_context& turn, const raft_ordering_options& options, const raft_resources& outside,
+               raft::core& core, const raft::soft_state& soft, peer_map& peers, state_machine& machine,
+               replica_health& health, timing_service& timing, snapshot_service& snapshots,
                const std::vector<entry>& logged);
   /// Call it once, before the first turn.
   void set_supervisor(raft_supervisor& s) {
@@ -72,8 +84,8 @@ class raft_cluster final : public cluster_view, public status_source {
  private:
   [[nodiscard]] bool are_clocks_due(coro::time_point now) const;
   // cluster_view
-  [[nodiscard]] term current_term() const override { return context_.core.hard().term; }
-  [[nodiscard]] bool leads() const override { return context_.leads(); }
+  [[nodiscard]] term current_term() const override { return core_.hard().term; }
+  [[nodiscard]] bool leads() const override { return soft_.leads(); }
   [[nodiscard]] std::string_view leader_address() const override;
   [[nodiscard]] client::status_row own_status() const override;
   void collect_status(status_receiver done) override;
@@ -81,13 +93,13 @@ class raft_cluster final : public cluster_view, public status_source {
     return consistency_.corrupt_in_any_group();
   }
   [[nodiscard]] calendar_bounds calendar(std::uint64_t own_ms) const override {
-    return status_.calendar(own_ms, context_.loop.now());
+    return status_.calendar(own_ms, turn_.loop.now());
   }
-  [[nodiscard]] client::links_reply links() const override { return context_.outside.reports.links(); }
-  [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }
+  [[nodiscard]] client::links_reply links() const override { return reports_.links(); }
+  [[nodiscard]] bool has_space() const override { return health_.has_space(); }
   [[nodiscard]] client::members_reply members() const override;
   [[nodiscard]] client::members_reply applied_members() const override {
-    return tracker_.listed(context_.state.members().roster());
+    return tracker_.listed(state_.members().roster());
   }
   void copy_snapshot(const client::snapshot_request& r, snapshot_format f, kv::keyspace_id of,
                      snapshot_receiver done) override {
@@ -99,7 +111,16 @@ class raft_cluster final : public cluster_view, public status_source {
 
   [[nodiscard]] bool has_sole_copy() const;
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  raft::core& core_;
+  const raft::soft_state& soft_;
+  peer_map& peers_;
+  wire::peer_sender& transport_;
+  group_board& board_;
+  const process_reports& reports_;
+  const apply_queues& stores_;
+  const applier& state_;
+  replica_health& health_;
   timing_service& timing_;
   snapshot_service& snapshots_;
   raft_supervisor* supervisor_ = nullptr;

@@ -5,7 +5,7 @@
 #include "daemon/node/raft/members/hand_over.hpp"
 #include "daemon/node/raft/peer_dispatcher.hpp"
 #include "daemon/node/raft/raft_cluster.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/raft_options.hpp"
 #include "daemon/node/raft/stall_meter.hpp"
 #include "daemon/node/raft/writes/write_path.hpp"
 
@@ -24,12 +24,12 @@ class raft_ordering final : public ordering, private storage::completion {
                 const raft::initial_state& recovered);
 
   // For the supervisor, and for the simulator's checks.
-  [[nodiscard]] const raft_context& context() const { return context_; }
   [[nodiscard]] log_driver& log() { return log_; }
   [[nodiscard]] std::uint32_t election_ticks() const {
     return std::max(timing_.patience_ticks(), options_.raft.election_ticks);
   }
-  [[nodiscard]] const raft::core& core() const { return core_; }
+  [[nodiscard]] raft::core& core() { return core_; }
+  [[nodiscard]] peer_map& peers() { return peers_; }
   [[nodiscard]] const raft::soft_state& soft() const { return soft_; }
   [[nodiscard]] raft_cluster& members() { return cluster_; }
   [[nodiscard]] client::timing_report timing() const { return timing_.report(); }
@@ -70,7 +70,7 @@ class raft_ordering final : public ordering, private storage::completion {
   [[nodiscard]] bool has_leader() const override { return bool(soft_.leader); }
   [[nodiscard]] term serving_term() const override { return soft_.serving ? soft_.term : term(); }
   [[nodiscard]] bool leads_and_is_current() const override {
-    return context_.leads() && core_.term_at(state_.applied()) == soft_.term;
+    return soft_.leads() && core_.term_at(state_.applied()) == soft_.term;
   }
 
   // storage::completion
@@ -85,20 +85,22 @@ class raft_ordering final : public ordering, private storage::completion {
   void replace_state(applier::state received);
   [[nodiscard]] bool is_idle_sole_voter() const;
   [[nodiscard]] bool hands_over();
-  [[nodiscard]] std::uint64_t lease_clock() const { return context_.loop.timers().the_clock().boot_us(); }
-  [[nodiscard]] coro::duration election_timeout() const { return context_.clock.tick() * options_.raft.election_ticks; }
+  [[nodiscard]] std::uint64_t lease_clock() const { return turn_.loop.timers().the_clock().boot_us(); }
+  [[nodiscard]] coro::duration election_timeout() const { return turn_.clock.tick() * options_.raft.election_ticks; }
 
+  const turn_context turn_;
   const raft_ordering_options options_;
   const raft_resources outside_;
   const log_index recovered_commit_;
   log_position lost_; ///< the end that the log had lost at the start, until the state has passed it
+  state_machine& machine_;
+  apply_queues& stores_;
   applier& state_;
   raft::core core_;
   raft::soft_state soft_; ///< as it was announced last
   peer_map peers_;
   chunk_arena arena_;
   replica_health health_;
-  const raft_context context_;
 
   timing_service timing_;
   raft_cluster cluster_;

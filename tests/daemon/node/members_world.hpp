@@ -29,9 +29,10 @@ struct members_world : raft_world {
     peers[id] = {.up = true, .incarnation = data, .name = "n" + std::to_string(id.value())};
   }
 
-  incarnation_recorder incarnations{context};
-  member_tracker tracker{context, {}};
-  member_admin admin{context, tracker, incarnations};
+  incarnation_recorder incarnations{turns.observer, options.self, core, peers, state};
+  member_tracker tracker{turns, options.self, options.introduced, core, peers, state, {}};
+  member_admin admin{turns,       options.self,  options.id_of, core,    peers,       outside.transport,
+                     outside.wal, outside.board, state,         tracker, incarnations};
 };
 
 } // namespace quorumd::node::test

@@ -1,6 +1,8 @@
 #pragma once
 
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/group/replica_health.hpp"
+#include "daemon/node/raft/raft_options.hpp"
 #include "tests/consensus/storage/wal_rig.hpp"
 #include "tests/daemon/node/node_world.hpp"
 
@@ -36,7 +38,7 @@ struct bare_machine final : state_machine {
   mutable health::board board;
 };
 
-/// Everything that a raft_ordering lends to its parts. This node is n1.
+/// The dependencies of the parts of a raft_ordering. This node is n1.
 struct raft_world : core_world {
   explicit raft_world(const roster& members = alone(), const raft::options& o = {.self = n1})
       : core_world(members, o) {
@@ -64,7 +66,6 @@ struct raft_world : core_world {
   peer_map peers;
   fake_log log{*this};
   replica_health health{turns, outside, stores, {}};
-  raft_context context{turns, options, outside, stores, state, core, soft, peers, log, health};
 };
 
 } // namespace quorumd::node::test

@@ -11,7 +11,7 @@ std::vector<replica> replicas_of(node::node& n) {
   std::vector<replica> all;
   for (std::uint64_t number = 1; number <= n.groups().count(); ++number)
     if (node::group* const g = n.groups().running(group_id(number)))
-      all.push_back({group_id(number), *g, static_cast<const node::raft_ordering&>(g->the_ordering()).core()});
+      all.push_back({group_id(number), *g, static_cast<node::raft_ordering&>(g->the_ordering()).core()});
   return all;
 }
 

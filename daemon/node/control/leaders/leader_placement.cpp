@@ -20,27 +20,27 @@ constexpr std::uint64_t keeps_up_entries = 10'000; // it may lag so much, becaus
 
 /// witness_rule and leader_gathering have the reasons.
 bool leader_placement::follows_first_group() const {
-  return context_.group() != wire::first_group &&
-         (!cluster_.tracker().in_force().witnesses().empty() || context_.outside.board.is_gathering());
+  return core_.group() != wire::first_group &&
+         (!cluster_.tracker().in_force().witnesses().empty() || board_.is_gathering());
 }
 
 void leader_placement::maintain() {
   if (has_stray_groups()) log_.time_write(); // an idle group does not notice a slow disk
-  if (!context_.admitted.is_closed()) seek_successor();
+  if (!turn_.admitted.is_closed()) seek_successor();
   std::vector<node_id> unfit = worse_leaders();
   for (const auto& [id, why] : cluster_.corrupt_replicas()) unfit.push_back(id);
-  context_.core.set_unfit(std::move(unfit));
+  core_.set_unfit(std::move(unfit));
 }
 
 void leader_placement::seek_successor() {
-  now_ = context_.clock.ticks();
-  if (const std::uint64_t n = context_.outside.wal.stats().times_full; std::exchange(times_full_, n) != n)
+  now_ = turn_.clock.ticks();
+  if (const std::uint64_t n = wal_.stats().times_full; std::exchange(times_full_, n) != n)
     held_down_until_ = now_ + hold_down_ticks;
   priorities_.follow(cluster_.tracker().in_force().records); // a follower warns of a missing time zone before it leads
   backoff_.keep_only(cluster_.tracker().in_force().records);
   std::erase_if(full_, [this](node_id id) { return !cluster_.tracker().in_force().records.contains(id); });
-  backoff_.look(context_.core.soft().leader, now_);
-  if (follows_first_group() && context_.outside.board.first_leader() == context_.self() && !should_not_lead()) {
+  backoff_.look(core_.soft().leader, now_);
+  if (follows_first_group() && board_.first_leader() == core_.self() && !should_not_lead()) {
     // A group that comes back with group 1 is no failed transfer, and must follow the next leader without a pause.
     backoff_ = {};
     asked_at_ = handed_over_at_ = 0;
@@ -57,11 +57,11 @@ void leader_placement::seek_successor() {
 }
 
 bool leader_placement::should_not_lead() const {
-  return !context_.admitted.corrupt().empty() || !context_.outside.wal.accepting_puts();
+  return !turn_.admitted.corrupt().empty() || !wal_.accepting_puts();
 }
 
 std::vector<node_id> leader_placement::worse_leaders() const {
-  if (should_not_lead()) return {context_.self()};
+  if (should_not_lead()) return {core_.self()};
   if (!log_.is_slow()) return {};
   return {full_.begin(), full_.end()};
 }
@@ -71,7 +71,7 @@ void leader_placement::seek_room() {
   if (now_ - asked_at_ < query_ticks) return;
   asked_at_ = now_;
   ++rounds_;
-  for (const auto& [id, p] : context_.peers) ask(id);
+  for (const auto& [id, p] : peers_) ask(id);
 }
 
 void leader_placement::seek_preferred() {
@@ -87,7 +87,7 @@ void leader_placement::seek_preferred() {
 
 leader_placement::choice leader_placement::choose() const {
   if (follows_first_group()) {
-    const node_id first = context_.outside.board.first_leader();
+    const node_id first = board_.first_leader();
     return may_lead(first) ? choice{first, "it leads group 1", 0} : choice();
   }
   // Only busy groups leave a slow disk by themselves, and they cannot come back. So group 1 follows them.
@@ -98,8 +98,8 @@ leader_placement::choice leader_placement::choose() const {
 }
 
 node_id leader_placement::leader_of_strays() const {
-  if (context_.group() != wire::first_group || !leads() || cluster_.tracker().in_force().witnesses().empty()) return {};
-  for (const auto& [group, its] : context_.outside.board.groups())
+  if (core_.group() != wire::first_group || !leads() || cluster_.tracker().in_force().witnesses().empty()) return {};
+  for (const auto& [group, its] : board_.groups())
     if (group != wire::first_group && may_lead(its.leader)) return its.leader;
   return {};
 }
@@ -122,11 +122,11 @@ bool leader_placement::is_fit(const client::status_row& its) const {
 node_id leader_placement::preferred() const {
   const roster& members = cluster_.tracker().in_force();
   if (members.members.joint()) return {};
-  const std::chrono::milliseconds time(context_.loop.timers().the_clock().calendar_ms());
-  std::uint8_t highest = priorities_.of(context_.self(), time);
+  const std::chrono::milliseconds time(turn_.loop.calendar_ms());
+  std::uint8_t highest = priorities_.of(core_.self(), time);
   log_index longest;
   node_id best;
-  for (const raft::peer_progress& p : context_.core.progress()) {
+  for (const raft::peer_progress& p : core_.progress()) {
     if (!may_lead(p.id)) continue;
     const std::uint8_t its = priorities_.of(p.id, time);
     if (its < highest || (its == highest && !best)) continue;
@@ -139,32 +139,32 @@ node_id leader_placement::preferred() const {
 }
 
 node_id leader_placement::equal_with_fewer_groups() const {
-  if (context_.group() == wire::first_group) return {};
+  if (core_.group() == wire::first_group) return {};
   const roster& members = cluster_.tracker().in_force();
-  const std::chrono::milliseconds time(context_.loop.timers().the_clock().calendar_ms());
+  const std::chrono::milliseconds time(turn_.loop.calendar_ms());
   std::vector<node_id> willing;
   for (const auto& [id, record] : members.records)
-    if (may_lead(id) && priorities_.of(id, time) == priorities_.of(context_.self(), time)) willing.push_back(id);
-  return less_burdened(context_.outside.board.groups(), context_.group(), context_.self(), willing);
+    if (may_lead(id) && priorities_.of(id, time) == priorities_.of(core_.self(), time)) willing.push_back(id);
+  return less_burdened(board_.groups(), core_.group(), core_.self(), willing);
 }
 
 bool leader_placement::keeps_up(node_id id) const {
-  if (lags(context_.peers, id)) return false;
-  for (const raft::peer_progress& p : context_.core.progress())
+  if (lags(peers_, id)) return false;
+  for (const raft::peer_progress& p : core_.progress())
     if (p.id == id)
       return p.recently_active && p.state == raft::peer_progress::state::replicate &&
-             p.match + keeps_up_entries >= context_.core.last_index();
+             p.match + keeps_up_entries >= core_.last_index();
   return false;
 }
 
 void leader_placement::ask(node_id id) {
-  const auto p = context_.peers.find(id);
-  if (p == context_.peers.end() || !p->second.up || p->second.refused) return;
-  context_.outside.transport.send(id, wire::status_query{.id = fitness_query(), .group = context_.group()});
+  const auto p = peers_.find(id);
+  if (p == peers_.end() || !p->second.up || p->second.refused) return;
+  transport_.send(id, wire::status_query{.id = fitness_query(), .group = core_.group()});
 }
 
 bool leader_placement::asked_by(node_id leader, const wire::status_query& m) {
-  if (m.id != fitness_query() || !context_.outside.wal.accepting_puts() || context_.options.raft.witness) return false;
+  if (m.id != fitness_query() || !wal_.accepting_puts() || core_.settings().witness) return false;
   asker_ = leader;
   timed_when_asked_ = log_.writes_timed();
   log_.time_write();
@@ -176,10 +176,9 @@ void leader_placement::answer_leader() {
   if (log_.is_slow()) row.error = "its disk is slow";
   if (cluster_.lagging().lags()) row.error = "it is still applying its log"; // for leaders that ignore the notices
   // A volume that was full a moment ago may be full again soon. But groups must be able to follow group 1.
-  if (now_ < held_down_until_ && context_.outside.board.first_leader() != context_.self())
-    row.error = "its disk was full a moment ago";
-  context_.outside.transport.send(std::exchange(asker_, {}),
-                                  wire::status_answer{.id = fitness_query(), .row = client::encode_status(row)});
+  if (now_ < held_down_until_ && board_.first_leader() != core_.self()) row.error = "its disk was full a moment ago";
+  transport_.send(std::exchange(asker_, {}),
+                  wire::status_answer{.id = fitness_query(), .row = client::encode_status(row)});
 }
 
 bool leader_placement::answered(std::uint64_t query, node_id member, const client::status_row& its) {
@@ -190,10 +189,9 @@ bool leader_placement::answered(std::uint64_t query, node_id member, const clien
   if (should_not_lead()) {
     // Members with fast disks answer first. A corrupt leader refuses even deletes, so a full member is better.
     const bool has_room = its.accepting && (its.error.empty() || rounds_ > 1); // fit members get the first round
-    const std::string& corrupt = context_.admitted.corrupt();
+    const std::string& corrupt = turn_.admitted.corrupt();
     const bool is_better = !corrupt.empty() || (has_room && backoff_.allows_urgent(member, now_));
-    if (is_better && its.corrupt.empty())
-      hand_over_to(member, corrupt.empty() ? context_.outside.wal.space().message : corrupt);
+    if (is_better && its.corrupt.empty()) hand_over_to(member, corrupt.empty() ? wal_.space().message : corrupt);
   } else if (member == candidate_.id && now_ - candidate_since_ >= candidate_.after_ticks && may_lead(member)) {
     if (is_fit(its))
       hand_over_to(member, candidate_.why);
@@ -205,11 +203,11 @@ bool leader_placement::answered(std::uint64_t query, node_id member, const clien
 
 void leader_placement::hand_over_to(node_id to, const std::string& why) {
   if (handed_over_at_ != 0 && now_ - handed_over_at_ < hand_over_ticks) return; // one at a time
-  if (!context_.core.transfer_leadership(to)) return;
+  if (!core_.transfer_leadership(to)) return;
   handed_over_at_ = now_;
   backoff_.tried(to, now_);
-  context_.observer.handing_over(to, why);
-  context_.wake.set();
+  turn_.observer.handing_over(to, why);
+  turn_.wake.set();
 }
 
 } // namespace quorumd::node

@@ -1,10 +1,17 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
 #include "coro/clock.hpp"
+#include "daemon/node/common/members/group_board.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/control/leaders/member_priorities.hpp"
 #include "daemon/node/control/leaders/transfer_backoff.hpp"
-#include "daemon/node/raft/raft_ordering.hpp"
+#include "daemon/node/raft/log_driver.hpp"
+#include "daemon/node/raft/raft_cluster.hpp"
 #include "daemon/protocol/cluster_status.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstdint>
 #include <set>
@@ -20,11 +27,17 @@ namespace quorumd::node {
 /// asks each candidate for its status first. Belongs to the group's loop.
 class leader_placement {
  public:
-  explicit leader_placement(raft_ordering& its_raft)
-      : context_(its_raft.context())
-      , cluster_(its_raft.members())
-      , log_(its_raft.log())
-      , priorities_(context_.observer) {}
+  leader_placement(const turn_context& turn, raft::core& core, const peer_map& peers, wire::peer_sender& transport,
+                   storage::wal& wal, group_board& board, const raft_cluster& cluster, log_driver& log)
+      : turn_(turn)
+      , core_(core)
+      , peers_(peers)
+      , transport_(transport)
+      , wal_(wal)
+      , board_(board)
+      , cluster_(cluster)
+      , log_(log)
+      , priorities_(turn.observer) {}
 
   /// Called a few times a second.
   void maintain();
@@ -40,7 +53,7 @@ class leader_placement {
  private:
   /// The id of the status query to a candidate. No collection of the status has it. The candidate times a write before
   /// it answers, and sets the row's `error` if its disk is slow.
-  [[nodiscard]] std::uint64_t fitness_query() const { return wire::first_id_of(context_.group()); }
+  [[nodiscard]] std::uint64_t fitness_query() const { return wire::first_id_of(core_.group()); }
   /// Whether this node leads group 1 beside a witness, while another member that keeps up leads another group.
   [[nodiscard]] bool has_stray_groups() const { return bool(leader_of_strays()); }
   /// This node, if it should not lead. Otherwise, if its disk is slow, the full members, which would hand back.
@@ -54,7 +67,7 @@ class leader_placement {
     std::uint64_t after_ticks = 0; ///< it has to keep up for so long first
   };
 
-  [[nodiscard]] bool leads() const { return context_.core.soft().serving; }
+  [[nodiscard]] bool leads() const { return core_.soft().serving; }
   /// Whether this node is corrupt, or has no space for puts.
   [[nodiscard]] bool should_not_lead() const;
   void seek_successor();
@@ -70,7 +83,12 @@ class leader_placement {
   void answer_leader();
   void hand_over_to(node_id to, const std::string& why);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  raft::core& core_;
+  const peer_map& peers_;
+  wire::peer_sender& transport_;
+  storage::wal& wal_;
+  group_board& board_;
   const raft_cluster& cluster_;
   log_driver& log_;
   member_priorities priorities_;

@@ -50,9 +50,9 @@ bool member_admin::under_way() const {
 }
 
 bool member_admin::alive(node_id id) const {
-  if (id == context_.self()) return true;
-  const auto stream = context_.peers.find(id);
-  if (stream == context_.peers.end() || !stream->second.up || stream->second.refused) return false;
+  if (id == core_.self()) return true;
+  const auto stream = peers_.find(id);
+  if (stream == peers_.end() || !stream->second.up || stream->second.refused) return false;
   const auto p = members_.progress_of(id);
   return p && p->recently_active;
 }
@@ -60,7 +60,7 @@ bool member_admin::alive(node_id id) const {
 void member_admin::describe(client::members_reply& all) const {
   all.changing = all.changing || probe_.has_value();
   if (!has_groups()) return;
-  show_steps(all, context_.outside.board.groups(), in_force_);
+  show_steps(all, board_.groups(), in_force_);
   for (client::member_row& row : all.rows)
     if (all.from_leader && row.role == client::member_role::learner && !contains(ready_in_groups_, row.id))
       ++row.behind;
@@ -69,13 +69,13 @@ void member_admin::describe(client::members_reply& all) const {
 /// The learner's lag in words; empty if it is small enough for a voter.
 std::string member_admin::lag_of(node_id learner) const {
   const auto p = members_.progress_of(learner);
-  const log_index match = p ? std::min(p->match, context_.core.last_index()) : log_index();
-  if (match.next() < context_.core.first_index() || (p && p->state == raft::peer_progress::state::snapshot))
+  const log_index match = p ? std::min(p->match, core_.last_index()) : log_index();
+  if (match.next() < core_.first_index() || (p && p->state == raft::peer_progress::state::snapshot))
     return "has yet to receive a snapshot of all data";
   if (has_groups() && !contains(ready_in_groups_, learner)) return "lags in a further group";
-  const std::uint64_t entries = context_.core.last_index() - match;
+  const std::uint64_t entries = core_.last_index() - match;
   if (!match || entries > caught_up_entries) return "is " + std::to_string(entries) + " entries behind";
-  const std::uint64_t bytes = context_.outside.wal.logged_since(context_.group(), match);
+  const std::uint64_t bytes = wal_.logged_since(core_.group(), match);
   return bytes > caught_up_bytes ? "is " + std::to_string(bytes >> 20) + " MiB behind" : std::string();
 }
 
@@ -86,12 +86,12 @@ member_answer member_admin::refusal(request_errc error, const std::string& text,
 /// Only the leader decides, because a node that lags may not know of a removal. The node becomes a learner, because its
 /// empty disk may have forgotten votes.
 member_answer member_admin::join(const client::join_request& r) const {
-  if (!context_.core.soft().serving) return refusal(request_errc::not_leader, "only the leader says who may join");
+  if (!core_.soft().serving) return refusal(request_errc::not_leader, "only the leader says who may join");
   if (under_way()) // the node must hear only what is final
     return refusal(request_errc::refused, "a membership change is in progress: it will be known in a moment");
   const node_id id = in_force_.find_newcomer(r.name, r.address);
-  if (!id) return refusal(request_errc::refused, not_added_yet(r, context_.options.self.cluster_name));
-  const bool known = context_.state.members().recorded(id).has_value();
+  if (!id) return refusal(request_errc::refused, not_added_yet(r, identity_.cluster_name));
+  const bool known = state_.members().recorded(id).has_value();
   const bool votes = raft::is_voter(in_force_.members, id);
   if (known || votes)
     return refusal(request_errc::refused,
@@ -106,14 +106,14 @@ member_answer member_admin::join(const client::join_request& r) const {
 
 /// The data directory of an earlier member of that number, which may still run.
 incarnation member_admin::data_seen_of(node_id id) const {
-  if (const auto known = context_.state.members().recorded(id)) return *known;
-  const auto seen = context_.peers.find(id);
-  return seen == context_.peers.end() ? incarnation() : seen->second.incarnation;
+  if (const auto known = state_.members().recorded(id)) return *known;
+  const auto seen = peers_.find(id);
+  return seen == peers_.end() ? incarnation() : seen->second.incarnation;
 }
 
 std::optional<change_refusal> member_admin::add(const std::string& name, const std::string& address, bool promote,
                                                 roster& next) const {
-  const node_id id = name.size() <= client::member_name_max ? context_.options.id_of(name, in_force_.index) : node_id();
+  const node_id id = name.size() <= client::member_name_max ? id_of_(name, in_force_.index) : node_id();
   if (!id) return change_refusal{std::format("'{}' cannot be a member's name", name.substr(0, 80))};
   if (next.find(name)) return change_refusal{std::format("{} is a member already", name)};
   if (next.records.contains(id))
@@ -129,18 +129,16 @@ std::optional<change_refusal> member_admin::add(const std::string& name, const s
 /// Open streams outlast a wrong address, so the cluster would lose its majority only at the next start.
 bool member_admin::is_client_address(const std::string& address) const {
   const auto serves_there = [&address](const auto& each) { return each.second.client_address == address; };
-  return !address.empty() &&
-         (address == context_.options.self.client_address || std::ranges::any_of(context_.peers, serves_there));
+  return !address.empty() && (address == identity_.client_address || std::ranges::any_of(peers_, serves_there));
 }
 
 /// Sets `id` to the new member's number.
 std::optional<change_refusal> member_admin::replace(const client::member_change& c, const client::member_spec& m,
                                                     node_id& id, roster& next) const {
-  if (id == context_.self())
+  if (id == core_.self())
     return change_refusal{
         std::format("{} is the leader, and well: run 'quorumd leader transfer' first, and stop it", m.name)};
-  if (const auto p = context_.peers.find(id);
-      p != context_.peers.end() && p->second.up && !p->second.refused && !c.force)
+  if (const auto p = peers_.find(id); p != peers_.end() && p->second.up && !p->second.refused && !c.force)
     return change_refusal{std::format(
         "{} is connected and well: stop it first, or use --force to make its data directory void though it runs",
         m.name)};
@@ -221,7 +219,7 @@ std::optional<change_refusal> member_admin::unsafe(const roster& next, log_index
   voter_census all;
   for (const node_id id : next.members.voters) {
     const auto p = members_.progress_of(id);
-    const bool lags = id == context_.self() ? context_.core.persisted_index() < logged : p && p->match < logged;
+    const bool lags = id == core_.self() ? core_.persisted_index() < logged : p && p->match < logged;
     (!alive(id) ? all.silent : lags ? all.lagging : all.sound).push_back(next.name_of(id));
   }
   return lacks_majority(all);
@@ -243,14 +241,14 @@ std::optional<change_refusal> member_admin::plan(const client::member_change& c,
   if (std::ranges::all_of(next.members.voters, [&](node_id id) { return next.records[id].witness; }))
     return change_refusal{"no voter that holds data would be left, only witnesses, which cannot lead",
                           request_errc::refused};
-  if (auto no = discards_other_history(c, in_force_, &context_.outside.transport)) return no;
+  if (auto no = discards_other_history(c, in_force_, &transport_)) return no;
   return c.force ? std::nullopt : unsafe(next);
 }
 
 void member_admin::change(const client::member_change& c, coro::time_point deadline, receiver done) {
-  if (context_.core.soft().role != raft::role::leader)
+  if (core_.soft().role != raft::role::leader)
     return done(refusal(request_errc::not_leader, "only the leader changes the members"));
-  if (context_.loop.now() >= deadline) // the client has left, and may have asked for something else since
+  if (turn_.loop.now() >= deadline) // the client has left, and may have asked for something else since
     return done(refusal(request_errc::timeout, "the time was up before the leader came to it"));
   if (under_way() || probe_)
     return done(refusal(request_errc::refused,
@@ -260,26 +258,21 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
   if (c.force || next.members.voters == in_force_.members.voters)
     return propose(std::move(next), deadline, std::move(done));
   incarnations_.repeat_own(); // a log without room for it has uncommitted entries, which show the same
-  if (context_.core.commit() == context_.core.last_index())
+  if (core_.commit() == core_.last_index())
     return done(refusal(request_errc::not_applied, "the leader is handing its leadership over"));
-  const coro::time_point begun = context_.loop.now();
+  const coro::time_point begun = turn_.loop.now();
   const coro::duration wait =
       std::min<coro::duration>((deadline - begun) / 4 * 3, std::chrono::seconds(client::serious_backlog_s));
-  probe_ = probe{c,
-                 next.members.voters,
-                 std::move(done),
-                 deadline,
-                 begun + wait,
-                 context_.core.soft().term,
-                 context_.core.last_index()};
-  context_.wake.set();
+  probe_ =
+      probe{c, next.members.voters, std::move(done), deadline, begun + wait, core_.soft().term, core_.last_index()};
+  turn_.wake.set();
 }
 
 void member_admin::follow_probe(coro::time_point now_is) {
   const auto refuse = [this](request_errc error, const std::string& text, client::error_detail detail = {}) {
     std::exchange(probe_, std::nullopt)->done(refusal(error, text, detail));
   };
-  if (const raft::soft_state soft = context_.core.soft(); soft.role != raft::role::leader || soft.term != probe_->term)
+  if (const raft::soft_state soft = core_.soft(); soft.role != raft::role::leader || soft.term != probe_->term)
     return refuse(request_errc::not_leader, "only the leader changes the members");
   if (now_is >= probe_->deadline) return refuse(request_errc::timeout, "the time was up before the leader came to it");
   roster next = in_force_;
@@ -295,40 +288,40 @@ void member_admin::follow_probe(coro::time_point now_is) {
 void member_admin::propose(roster next, coro::time_point deadline, receiver done) {
   incarnations_.record(); // the recorded directory of a removed member becomes void
   if (has_groups()) begin_in_steps(next);
-  const auto placed = context_.core.change_members(next.members, encode_details(next.records, next.groups));
+  const auto placed = core_.change_members(next.members, encode_details(next.records, next.groups));
   if (!placed) {
     const bool invalid = placed.error() == raft::change_error::invalid;
     return done(refusal(invalid ? request_errc::refused : request_errc::not_applied, raft::describe(placed.error())));
   }
   waiting_.push_back(
       {.done = std::move(done), .deadline = deadline, .index = placed->first, .term = placed->term, .to = {}});
-  context_.wake.set();
+  turn_.wake.set();
 }
 
 void member_admin::transfer(const client::leader_transfer& t, coro::time_point deadline, receiver done) {
-  if (context_.core.soft().role != raft::role::leader)
+  if (core_.soft().role != raft::role::leader)
     return done(refusal(request_errc::not_leader, "only the leader hands its leadership over"));
-  const node_id to = t.to.empty() ? best_successor(context_.core, context_.peers) : in_force_.find(t.to);
+  const node_id to = t.to.empty() ? best_successor(core_, peers_) : in_force_.find(t.to);
   if (!to)
     return done(refusal(request_errc::refused, t.to.empty() ? "no other voter answers: there is nobody to lead"
                                                             : t.to.substr(0, 80) + " is no member: 'quorumd member "
                                                                                    "list' shows who is"));
-  if (to == context_.self()) return done({.error = request_errc::none, .text = {}, .reply = now()});
+  if (to == core_.self()) return done({.error = request_errc::none, .text = {}, .reply = now()});
   if (!contains(in_force_.members.voters, to))
     return done(refusal(request_errc::refused, in_force_.name_of(to) + " is a learner, and cannot lead"));
   if (!alive(to))
     return done(refusal(request_errc::refused, in_force_.name_of(to) + " does not answer, and cannot lead"));
-  if (lags(context_.peers, to))
+  if (lags(peers_, to))
     return done(refusal(request_errc::refused, in_force_.name_of(to) + " is still applying its log, and would serve "
                                                                        "nothing: try again when it is healthy"));
-  if (!context_.core.transfer_leadership(to))
+  if (!core_.transfer_leadership(to))
     return done(refusal(request_errc::refused, in_force_.name_of(to) + " cannot lead"));
   waiting_.push_back({.done = std::move(done),
-                      .deadline = std::min(deadline, context_.loop.now() + transfer_patience),
+                      .deadline = std::min(deadline, turn_.loop.now() + transfer_patience),
                       .index = {},
-                      .term = context_.core.soft().term,
+                      .term = core_.soft().term,
                       .to = to});
-  context_.wake.set();
+  turn_.wake.set();
 }
 
 // --- the end of a change ---
@@ -336,20 +329,20 @@ void member_admin::transfer(const client::leader_transfer& t, coro::time_point d
 void member_admin::members_changed() {
   rounds_.keep_only(in_force_.members.learners);
   // By the next maintain(), the term may be over, and a snapshot may have replaced the first step of a change.
-  for (waiter& w : waiting_) note_progress(w, context_.loop.now());
+  for (waiter& w : waiting_) note_progress(w, turn_.loop.now());
 }
 
 void member_admin::note_progress(waiter& w, coro::time_point now_is) const {
   if (!w.index) return;
-  const bool kept = w.index >= context_.core.first_index();
-  const bool own = kept ? context_.core.term_at(w.index) == w.term : context_.core.soft().term == w.term;
-  w.made = w.made || (own && context_.core.commit() >= w.index);
-  const bool is_out = has_groups() && !raft::is_member(in_force_.members, context_.self());
+  const bool kept = w.index >= core_.first_index();
+  const bool own = kept ? core_.term_at(w.index) == w.term : core_.soft().term == w.term;
+  w.made = w.made || (own && core_.commit() >= w.index);
+  const bool is_out = has_groups() && !raft::is_member(in_force_.members, core_.self());
   if (w.made && is_out && !w.left_at) w.left_at = now_is;
 }
 
 std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_point now_is) const {
-  const raft::soft_state soft = context_.core.soft();
+  const raft::soft_state soft = core_.soft();
   if (!w.index) { // a transfer
     if (soft.leader == w.to) return member_answer{.error = request_errc::none, .text = {}, .reply = now()};
     if (now_is < w.deadline) return std::nullopt;
@@ -359,7 +352,7 @@ std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_p
   const bool is_gone = w.left_at && now_is - *w.left_at >= last_step_timeout;
   if (is_gone || (w.made && !under_way() && groups_are_done()))
     return member_answer{.error = request_errc::none, .text = {}, .reply = now()};
-  if (!w.made && soft.term != w.term && !context_.core.changing_members())
+  if (!w.made && soft.term != w.term && !core_.changing_members())
     return refusal(request_errc::unknown,
                    "the leader changed meanwhile: 'quorumd member list' shows whether the change was made");
   if (now_is < w.deadline) return std::nullopt;
@@ -368,8 +361,8 @@ std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_p
 }
 
 bool member_admin::groups_are_done() const {
-  if (!has_groups() || !raft::is_member(in_force_.members, context_.self())) return true;
-  return have_followed(context_.outside.board.groups(), in_force_, in_force_.index);
+  if (!has_groups() || !raft::is_member(in_force_.members, core_.self())) return true;
+  return have_followed(board_.groups(), in_force_, in_force_.index);
 }
 
 void member_admin::maintain(coro::time_point now_is, std::size_t groups_wanted) {
@@ -386,30 +379,29 @@ void member_admin::maintain(coro::time_point now_is, std::size_t groups_wanted) 
     done(*over);
   }
   const std::vector<node_id> ready = caught_up(now_is);
-  if (!context_.core.soft().serving || members_.is_changing() || probe_) return;
+  if (!core_.soft().serving || members_.is_changing() || probe_) return;
   if (const auto next = next_step(ready, groups_wanted)) members_.propose(*next);
 }
 
 void member_admin::name_newcomers(roster& next) const {
   for (auto& [id, record] : next.records) {
-    const auto p = context_.peers.find(id);
-    const bool is_self = id == context_.self();
-    if (!record.unnamed() || (!is_self && (p == context_.peers.end() || !p->second.up || p->second.refused))) continue;
-    const std::string& name = is_self ? context_.options.self.name : p->second.name;
-    if (name.size() <= client::member_name_max && context_.options.id_of(name, {}) && !next.find(name))
-      record.name = name;
+    const auto p = peers_.find(id);
+    const bool is_self = id == core_.self();
+    if (!record.unnamed() || (!is_self && (p == peers_.end() || !p->second.up || p->second.refused))) continue;
+    const std::string& name = is_self ? identity_.name : p->second.name;
+    if (name.size() <= client::member_name_max && id_of_(name, {}) && !next.find(name)) record.name = name;
   }
 }
 
 /// The learners whose logs are good enough to vote.
 std::vector<node_id> member_admin::caught_up(coro::time_point now) {
-  const log_index end = context_.core.last_index();
+  const log_index end = core_.last_index();
   std::vector<node_id> all;
-  if (!context_.core.soft().serving) rounds_.clear();
-  if (!context_.core.soft().serving || in_force_.members.learners.empty()) return all;
-  for (const raft::peer_progress& p : context_.core.progress()) {
+  if (!core_.soft().serving) rounds_.clear();
+  if (!core_.soft().serving || in_force_.members.learners.empty()) return all;
+  for (const raft::peer_progress& p : core_.progress()) {
     if (!contains(in_force_.members.learners, p.id)) continue;
-    const bool near = rounds_.look(p.id, p.match, {.committed = context_.core.commit(), .end = end}, now);
+    const bool near = rounds_.look(p.id, p.match, {.committed = core_.commit(), .end = end}, now);
     const bool follows = p.recently_active && p.state == raft::peer_progress::state::replicate;
     if (follows && near) all.push_back(p.id);
   }
@@ -417,11 +409,11 @@ std::vector<node_id> member_admin::caught_up(coro::time_point now) {
 }
 
 std::optional<roster> member_admin::next_step(const std::vector<node_id>& ready, std::size_t groups_wanted) const {
-  const group_board::standings groups = has_groups() ? context_.outside.board.groups() : group_board::standings();
+  const group_board::standings groups = has_groups() ? board_.groups() : group_board::standings();
   roster next = in_force_;
   for (const node_id id : ready) {
     const auto record = next.records.find(id);
-    if (record == next.records.end() || !record->second.promotes || !context_.state.members().recorded(id)) continue;
+    if (record == next.records.end() || !record->second.promotes || !state_.members().recorded(id)) continue;
     if (has_groups() && !contains(ready_in_groups_, id)) continue;
     std::erase(next.members.learners, id);
     insert(next.members.voters, id);

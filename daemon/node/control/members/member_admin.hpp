@@ -7,9 +7,17 @@
 #include "daemon/node/control/members/member_refusals.hpp"
 #include "daemon/node/raft/members/incarnation_recorder.hpp"
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
+#include "daemon/node/common/members/group_board.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/raft/members/member_tracker.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/raft_options.hpp"
+#include "daemon/node/state/applier.hpp"
 #include "daemon/protocol/members.hpp"
+#include "wire/handshake.hpp"
+#include "wire/peer_sender.hpp"
 #include "wire/request_error.hpp"
 
 #include <optional>
@@ -24,8 +32,18 @@ namespace quorumd::node {
 class member_admin {
  public:
   using receiver = member_receiver;
-  member_admin(const raft_context& c, member_tracker& members, incarnation_recorder& incarnations)
-      : context_(c)
+  member_admin(const turn_context& turn, const wire::local_identity& identity, const member_numbering& id_of,
+               raft::core& core, const peer_map& peers, wire::peer_sender& transport, storage::wal& wal,
+               group_board& board, const applier& state, member_tracker& members, incarnation_recorder& incarnations)
+      : turn_(turn)
+      , identity_(identity)
+      , id_of_(id_of)
+      , core_(core)
+      , peers_(peers)
+      , transport_(transport)
+      , wal_(wal)
+      , board_(board)
+      , state_(state)
       , members_(members)
       , in_force_(members.in_force())
       , incarnations_(incarnations) {}
@@ -100,7 +118,15 @@ class member_admin {
   [[nodiscard]] bool groups_are_done() const;
   [[nodiscard]] bool has_groups() const { return in_force_.groups.count > 1; }
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const wire::local_identity& identity_;
+  const member_numbering& id_of_;
+  raft::core& core_;
+  const peer_map& peers_;
+  wire::peer_sender& transport_;
+  storage::wal& wal_;
+  group_board& board_;
+  const applier& state_;
   member_tracker& members_;
   const roster& in_force_;
   incarnation_recorder& incarnations_;

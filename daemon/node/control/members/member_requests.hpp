@@ -1,10 +1,14 @@
 #pragma once
 
+#include "coro/loop.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/members/process_reports.hpp"
 #include "daemon/node/control/leaders/leader_gathering.hpp"
 #include "daemon/node/control/members/member_admin.hpp"
 #include "daemon/node/control/members/member_relay.hpp"
 #include "daemon/node/keyspace/keyspace.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "wire/peer_sender.hpp"
 
 namespace quorumd::node {
 
@@ -13,9 +17,15 @@ namespace quorumd::node {
 class member_requests final : public member_service {
  public:
   /// `operators` has the users that may administer the cluster.
-  member_requests(const raft_context& c, member_admin& admin, member_relay& relay, leader_gathering& gathering,
-                  keyspace& operators)
-      : context_(c)
+  member_requests(coro::loop& loop, const raft::soft_state& soft, const peer_map& peers, wire::peer_sender& transport,
+                  const process_reports& reports, const applier& state, member_admin& admin, member_relay& relay,
+                  leader_gathering& gathering, keyspace& operators)
+      : loop_(loop)
+      , soft_(soft)
+      , peers_(peers)
+      , transport_(transport)
+      , reports_(reports)
+      , state_(state)
       , admin_(admin)
       , relay_(relay)
       , gathering_(gathering)
@@ -41,7 +51,12 @@ class member_requests final : public member_service {
   void transfer_here(const client::leader_transfer& t, coro::time_point deadline, member_receiver done);
   [[nodiscard]] member_receiver with_audit(const credentials_ref& by, audit_record r, member_receiver done);
 
-  const raft_context& context_;
+  coro::loop& loop_;
+  const raft::soft_state& soft_;
+  const peer_map& peers_;
+  wire::peer_sender& transport_;
+  const process_reports& reports_;
+  const applier& state_;
   member_admin& admin_;
   member_relay& relay_;
   leader_gathering& gathering_;

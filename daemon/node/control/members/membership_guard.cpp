@@ -7,14 +7,13 @@
 namespace quorumd::node {
 
 void membership_guard::check() {
-  const membership& known = context_.state.members();
+  const membership& known = state_.members();
   // A removed member leaves by itself: see maintain().
-  if (known.is_void(context_.options.self.incarnation) && raft::is_member(known.roster().members, context_.self()))
-    return context_.fatal.fatal(
-        coro::fatal_cause::identity,
-        "this node cannot go on: " +
-            known.objection(context_.self(), context_.options.self.incarnation).value().message());
-  for (auto& [id, p] : context_.peers) {
+  if (known.is_void(identity_.incarnation) && raft::is_member(known.roster().members, core_.self()))
+    return turn_.fatal.fatal(coro::fatal_cause::identity,
+                             "this node cannot go on: " +
+                                 known.objection(core_.self(), identity_.incarnation).value().message());
+  for (auto& [id, p] : peers_) {
     if (!p.up || p.refused || !raft::is_member(known.roster().members, id)) continue;
     if (p.members_index > known.changed_at()) continue; // a change that this node does not know may have replaced it
     const auto objection = known.objection(id, p.incarnation);
@@ -25,12 +24,12 @@ void membership_guard::check() {
 }
 
 void membership_guard::told_removed(log_index by) {
-  if (by > context_.options.raft.joined_at) removed_by_ = by;
+  if (by > core_.settings().joined_at) removed_by_ = by;
 }
 
 bool membership_guard::maintain(std::uint64_t tick) {
   // If the log could not tell this node in time, the members that refuse its streams do.
-  const bool told = removed_by_ && !context_.soft.leader;
+  const bool told = removed_by_ && !soft_.leader;
   if (!told && !applied_removal()) {
     removed_at_ = 0;
     return false;
@@ -40,27 +39,25 @@ bool membership_guard::maintain(std::uint64_t tick) {
     return true;
   }
   if (tick - removed_at_ >= goodbye_ticks_)
-    context_.fatal.fatal(coro::fatal_cause::identity,
-                         removal() + ", and stops. To have it back as a new member, run 'quorumd member add " +
-                             context_.options.self.name +
-                             "=HOST:PORT', and start it with a new data directory and --join. Keep the old directory "
-                             "until you have checked the cluster's data");
+    turn_.fatal.fatal(coro::fatal_cause::identity,
+                      removal() + ", and stops. To have it back as a new member, run 'quorumd member add " +
+                          identity_.name +
+                          "=HOST:PORT', and start it with a new data directory and --join. Keep the old directory "
+                          "until you have checked the cluster's data");
   return false;
 }
 
 bool membership_guard::applied_removal() const {
-  const roster& applied = context_.state.members().roster();
-  return applied.index > context_.options.raft.joined_at && !raft::is_member(applied.members, context_.self()) &&
-         !raft::is_member(context_.core.members(), context_.self()) &&
-         context_.state.applied() >= context_.machine.ready().recovered();
+  const roster& applied = state_.members().roster();
+  return applied.index > core_.settings().joined_at && !raft::is_member(applied.members, core_.self()) &&
+         !raft::is_member(core_.members(), core_.self()) && state_.applied() >= ready_.recovered();
 }
 
 std::string membership_guard::removal() const {
-  const std::string by =
-      applied_removal() ? "by entry " + std::to_string(context_.state.members().roster().index.value()) + " of the log"
-                        : "its members as of entry " + std::to_string(removed_by_.value()) + " refuse it";
-  return context_.options.self.name + " was removed from cluster " + context_.options.self.cluster_name + " (" + by +
-         ")";
+  const std::string by = applied_removal()
+                             ? "by entry " + std::to_string(state_.members().roster().index.value()) + " of the log"
+                             : "its members as of entry " + std::to_string(removed_by_.value()) + " refuse it";
+  return identity_.name + " was removed from cluster " + identity_.cluster_name + " (" + by + ")";
 }
 
 } // namespace quorumd::node

@@ -1,7 +1,12 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
 #include "daemon/node/common/members/peer_registry.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/readiness.hpp"
+#include "wire/handshake.hpp"
 
 #include <cstdint>
 #include <string>
@@ -12,8 +17,16 @@ namespace quorumd::node {
 /// loop.
 class membership_guard {
  public:
-  membership_guard(const raft_context& c, peer_registry& streams, std::uint64_t goodbye_ticks)
-      : context_(c)
+  membership_guard(const turn_context& turn, const wire::local_identity& identity, const raft::core& core,
+                   const raft::soft_state& soft, peer_map& peers, const applier& state, const readiness& ready,
+                   peer_registry& streams, std::uint64_t goodbye_ticks)
+      : turn_(turn)
+      , identity_(identity)
+      , core_(core)
+      , soft_(soft)
+      , peers_(peers)
+      , state_(state)
+      , ready_(ready)
       , streams_(streams)
       , goodbye_ticks_(goodbye_ticks) {}
 
@@ -32,7 +45,13 @@ class membership_guard {
  private:
   [[nodiscard]] bool applied_removal() const;
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const wire::local_identity& identity_;
+  const raft::core& core_;
+  const raft::soft_state& soft_;
+  peer_map& peers_;
+  const applier& state_;
+  const readiness& ready_;
   peer_registry& streams_;
   const std::uint64_t goodbye_ticks_; ///< from the removal to the stop
   std::uint64_t removed_at_ = 0;      ///< tick; 0: this node is a member

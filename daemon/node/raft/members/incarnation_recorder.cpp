@@ -21,18 +21,18 @@ void incarnation_recorder::record() {
 }
 
 std::map<node_id, incarnation> incarnation_recorder::unrecorded() const {
-  const membership& known = context_.state.members();
+  const membership& known = state_.members();
   std::map<node_id, incarnation> all;
-  if (!known.recorded(context_.self())) all.emplace(context_.self(), context_.options.self.incarnation);
-  for (const auto& [id, p] : context_.peers)
-    if (p.up && !p.refused && raft::is_member(context_.core.members(), id) && !known.recorded(id))
+  if (!known.recorded(core_.self())) all.emplace(core_.self(), identity_.incarnation);
+  for (const auto& [id, p] : peers_)
+    if (p.up && !p.refused && raft::is_member(core_.members(), id) && !known.recorded(id))
       all.emplace(id, p.incarnation);
   return all;
 }
 
 void incarnation_recorder::record(node_id member, incarnation i) {
   propose(member, i);
-  context_.observer.incarnation_recorded(member, i);
+  observer_.incarnation_recorded(member, i);
 }
 
 void incarnation_recorder::propose(node_id member, incarnation i) {
@@ -40,7 +40,7 @@ void incarnation_recorder::propose(node_id member, incarnation i) {
   proposal p(arena_, payload.size(), entry_kind::incarnations);
   std::ranges::copy(payload, p.payload().begin());
   p.finish();
-  (void)context_.core.propose({&p, 1}); // if this node no longer leads, the next leader records it
+  (void)core_.propose({&p, 1}); // if this node no longer leads, the next leader records it
 }
 
 } // namespace quorumd::node

@@ -1,9 +1,14 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/raft/members/apply_lag.hpp"
 #include "daemon/node/raft/members/hand_over.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 #include "wire/peer_message.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -17,7 +22,8 @@ namespace quorumd::node {
 /// group's loop.
 class lagging_members {
  public:
-  explicit lagging_members(const raft_context& c);
+  lagging_members(const turn_context& turn, raft::core& core, const raft::soft_state& soft, peer_map& peers,
+                  wire::peer_sender& transport, const apply_queues& stores, const applier& state);
 
   /// Call it after the turn's entries were applied.
   void end_turn();
@@ -37,7 +43,12 @@ class lagging_members {
   void tell_others() const;
   [[nodiscard]] bool seek_successor();
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  raft::core& core_;
+  const raft::soft_state& soft_;
+  peer_map& peers_;
+  wire::peer_sender& transport_;
+  const apply_queues& stores_;
   apply_lag own_;
   bool must_repeat_ = false;
   term term_; ///< in the last turn

@@ -1,6 +1,11 @@
 #pragma once
 
-#include "daemon/node/raft/raft_context.hpp"
+#include "consensus/raft/core.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/members/roster.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "wire/handshake.hpp"
 
 #include <cstdint>
 #include <map>
@@ -14,14 +19,13 @@ namespace quorumd::node {
 class member_tracker {
  public:
   /// `logged`: the entries of kind `members` that are not applied yet.
-  member_tracker(const raft_context& c, const std::vector<entry>& logged);
+  member_tracker(const turn_context& turn, const wire::local_identity& identity, const roster& introduced,
+                 raft::core& core, const peer_map& peers, const applier& state, const std::vector<entry>& logged);
 
   /// The members by the newest entry of the log, committed or not.
   [[nodiscard]] const roster& in_force() const { return in_force_; }
   /// The newest members that this node has heard of. A node that joined replays older ones first.
-  [[nodiscard]] const roster& newest() const {
-    return in_force_.index < context_.options.introduced.index ? context_.options.introduced : in_force_;
-  }
+  [[nodiscard]] const roster& newest() const { return in_force_.index < introduced_.index ? introduced_ : in_force_; }
   /// These members as clients see them.
   [[nodiscard]] client::members_reply listed(const roster& members) const;
   /// Nothing unless this node leads.
@@ -39,7 +43,7 @@ class member_tracker {
   [[nodiscard]] bool forget_removed(std::uint64_t tick);
 
   /// The time for a removed member to learn of its removal. It stays in the next two lists for so long.
-  [[nodiscard]] std::uint64_t goodbye_ticks() const { return std::uint64_t{2} * context_.options.raft.election_ticks; }
+  [[nodiscard]] std::uint64_t goodbye_ticks() const { return std::uint64_t{2} * core_.settings().election_ticks; }
   [[nodiscard]] std::vector<wire::member> reachable() const;
   /// The members without data, by the newest entry of the log.
   [[nodiscard]] const std::vector<node_id>& witnesses() const { return witnesses_; }
@@ -50,7 +54,12 @@ class member_tracker {
     std::uint64_t until = 0; ///< tick; 0: a member
   };
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const wire::local_identity& identity_;
+  const roster& introduced_;
+  raft::core& core_;
+  const peer_map& peers_;
+  const applier& state_;
   roster in_force_;
   std::map<node_id, reach> reachable_;
   std::vector<node_id> witnesses_;

@@ -15,8 +15,8 @@ constexpr std::uint64_t doublings_max = 3;
 void installed_followers::installed(node_id id, log_index index) {
   follower& f = followers_[id];
   f.has = index;
-  f.target = context_.core.last_index();
-  f.moved = context_.loop.now();
+  f.target = core_.last_index();
+  f.moved = loop_.now();
   f.sent_another = false;
 }
 
@@ -28,7 +28,7 @@ void installed_followers::sending(node_id id) {
 
 void installed_followers::maintain() {
   if (followers_.empty()) return;
-  const std::vector<raft::peer_progress> all = context_.core.progress();
+  const std::vector<raft::peer_progress> all = core_.progress();
   for (auto it = followers_.begin(); it != followers_.end();) {
     const auto p = std::find_if(all.begin(), all.end(), [id = it->first](const auto& peer) { return peer.id == id; });
     const bool gone = p == all.end() || over(it->second, *p);
@@ -37,7 +37,7 @@ void installed_followers::maintain() {
 }
 
 bool installed_followers::over(follower& f, const raft::peer_progress& p) const {
-  const coro::time_point now = context_.loop.now();
+  const coro::time_point now = loop_.now();
   if (p.match > f.has) {
     f.has = p.match;
     f.moved = now;

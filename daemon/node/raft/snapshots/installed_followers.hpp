@@ -1,6 +1,7 @@
 #pragma once
 
-#include "daemon/node/raft/raft_context.hpp"
+#include "consensus/raft/core.hpp"
+#include "coro/loop.hpp"
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
 
 #include <cstdint>
@@ -15,8 +16,9 @@ namespace quorumd::node {
 /// group's loop.
 class installed_followers {
  public:
-  installed_followers(const raft_context& context, const snapshot_taker& taker)
-      : context_(context)
+  installed_followers(coro::loop& loop, const raft::core& core, const snapshot_taker& taker)
+      : loop_(loop)
+      , core_(core)
       , taker_(taker) {}
 
   /// The follower has a snapshot up to that index, or a later one.
@@ -43,7 +45,8 @@ class installed_followers {
   };
   [[nodiscard]] bool over(follower& f, const raft::peer_progress& p) const;
 
-  const raft_context& context_;
+  coro::loop& loop_;
+  const raft::core& core_;
   const snapshot_taker& taker_;
   std::map<node_id, follower> followers_;
 };

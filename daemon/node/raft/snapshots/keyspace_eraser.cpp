@@ -50,15 +50,15 @@ storage::result<void> prepare_erasure(const snapshot_place& place, log_index thr
 } // namespace
 
 void keyspace_eraser::maintain() {
-  const applier* const list = context_.machine.queues().find(kv::catalog_keyspace);
-  if (list == nullptr || running_ || context_.tasks.cancelled()) return;
-  if (list->store().current() == seen_ || context_.loop.now() < next_look_) return;
+  const applier* const list = stores_.find(kv::catalog_keyspace);
+  if (list == nullptr || running_ || turn_.tasks.cancelled()) return;
+  if (list->store().current() == seen_ || turn_.loop.now() < next_look_) return;
   seen_ = list->store().current();
-  next_look_ = context_.loop.now() + erasure_delay;
+  next_look_ = turn_.loop.now() + erasure_delay;
   const std::uint64_t changes = catalog(&list->store()).vanished_changes();
   if (changes == erased_) return;
   running_ = true;
-  context_.tasks.spawn(run(changes));
+  turn_.tasks.spawn(run(changes));
 }
 
 coro::task<void> keyspace_eraser::run(std::uint64_t changes) {
@@ -68,42 +68,42 @@ coro::task<void> keyspace_eraser::run(std::uint64_t changes) {
     erased_ = changes;
     co_return;
   }
-  context_.observer.snapshot_failed("the values of a deleted keyspace may still be on the disk: " +
-                                    done.error().message());
+  turn_.observer.snapshot_failed("the values of a deleted keyspace may still be on the disk: " +
+                                 done.error().message());
   seen_ = {};
-  next_look_ = std::max(next_look_, context_.loop.now() + erasure_retry);
+  next_look_ = std::max(next_look_, turn_.loop.now() + erasure_retry);
 }
 
 coro::task<storage::result<void>> keyspace_eraser::erase(std::uint64_t changes) {
-  auto look = [place = context_.outside.snapshots, changes] { return was_erased(place, changes); };
-  const bool is_done = co_await context_.on_worker(std::move(look));
+  auto look = [place = folder_.place, changes] { return was_erased(place, changes); };
+  const bool is_done = co_await folder_.on_worker(std::move(look));
   if (is_done) co_return storage::result<void>();
 
-  co_await context_.loop.timers().sleep_for(erasure_delay);
-  const log_index through = context_.machine.queues().reached();
-  co_await context_.loop.timers().sleep_for(erasure_delay);
+  co_await turn_.loop.timers().sleep_for(erasure_delay);
+  const log_index through = stores_.reached();
+  co_await turn_.loop.timers().sleep_for(erasure_delay);
   co_await drop_from_log(through);
 
-  auto prepare = [place = context_.outside.snapshots, through, bytes = context_.outside.wal.erasure_bytes()] {
+  auto prepare = [place = folder_.place, through, bytes = wal_.erasure_bytes()] {
     return prepare_erasure(place, through, bytes);
   };
-  const storage::result<void> prepared = co_await context_.on_worker(std::move(prepare));
+  const storage::result<void> prepared = co_await folder_.on_worker(std::move(prepare));
   if (!prepared) co_return prepared;
-  const std::uint64_t pass = context_.outside.wal.erase_dropped();
-  while (!context_.outside.wal.has_erased(pass)) co_await context_.loop.timers().sleep_for(erasure_poll);
+  const std::uint64_t pass = wal_.erase_dropped();
+  while (!wal_.has_erased(pass)) co_await turn_.loop.timers().sleep_for(erasure_poll);
 
-  auto record = [place = context_.outside.snapshots, changes] { return record_erasure(place, changes); };
-  const storage::result<void> recorded = co_await context_.on_worker(std::move(record));
+  auto record = [place = folder_.place, changes] { return record_erasure(place, changes); };
+  const storage::result<void> recorded = co_await folder_.on_worker(std::move(record));
   co_return recorded;
 }
 
 coro::task<void> keyspace_eraser::drop_from_log(log_index through) {
-  const coro::time_point begun = context_.loop.now();
-  while (!context_.outside.wal.has_dropped(context_.group(), through)) {
+  const coro::time_point begun = turn_.loop.now();
+  while (!wal_.has_dropped(folder_.place.group, through)) {
     taker_.drop_through(through);
-    co_await context_.loop.timers().sleep_for(erasure_poll);
+    co_await turn_.loop.timers().sleep_for(erasure_poll);
   }
-  next_look_ = context_.loop.now() + storage::erasure_schedule::pause_after(context_.loop.now() - begun);
+  next_look_ = turn_.loop.now() + storage::erasure_schedule::pause_after(turn_.loop.now() - begun);
 }
 
 } // namespace quorumd::node

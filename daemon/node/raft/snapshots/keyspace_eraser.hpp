@@ -1,8 +1,11 @@
 #pragma once
 
+#include "consensus/storage/wal.hpp"
 #include "coro/task.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
 
 #include <cstdint>
 
@@ -14,8 +17,12 @@ namespace quorumd::node {
 /// deletion that came in a snapshot, or before a crash. Belongs to the group's loop.
 class keyspace_eraser {
  public:
-  keyspace_eraser(const raft_context& context, snapshot_taker& taker)
-      : context_(context)
+  keyspace_eraser(const turn_context& turn, storage::wal& wal, const snapshot_folder& folder,
+                  const apply_queues& stores, snapshot_taker& taker)
+      : turn_(turn)
+      , wal_(wal)
+      , folder_(folder)
+      , stores_(stores)
       , taker_(taker) {}
 
   /// Called a few times a second.
@@ -26,7 +33,10 @@ class keyspace_eraser {
   [[nodiscard]] coro::task<storage::result<void>> erase(std::uint64_t changes);
   [[nodiscard]] coro::task<void> drop_from_log(log_index through);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  storage::wal& wal_;
+  const snapshot_folder& folder_;
+  const apply_queues& stores_;
   snapshot_taker& taker_;
   revision seen_;            ///< the catalog's, at the last look
   std::uint64_t erased_ = 0; ///< vanished changes

@@ -1,7 +1,10 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
 #include "daemon/node/common/members/member_answer.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 
 #include <map>
 #include <optional>
@@ -11,8 +14,13 @@ namespace quorumd::node {
 /// Gives committed entries to archivers, and keeps the log for those that make progress. Belongs to the group's loop.
 class log_shipper {
  public:
-  explicit log_shipper(const raft_context& c)
-      : context_(c) {}
+  log_shipper(const turn_context& turn, coro::duration archiver_timeout, const raft::core& core, storage::wal& wal,
+              const apply_queues& stores)
+      : turn_(turn)
+      , archiver_timeout_(archiver_timeout)
+      , core_(core)
+      , wal_(wal)
+      , stores_(stores) {}
 
   /// Answers soon. It fills the fields of the reply that concern the group.
   void ask(const client::log_request& r, const log_receiver& done);
@@ -35,7 +43,11 @@ class log_shipper {
   void hold_log(const client::log_request& r);
   [[nodiscard]] coro::task<void> read(std::uint64_t reader, client::log_position after, bool is_judged, log_answer a);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const coro::duration archiver_timeout_;
+  const raft::core& core_;
+  storage::wal& wal_;
+  const apply_queues& stores_;
   // By log_request::reader.
   std::map<std::uint64_t, pin> pins_;
   std::map<std::uint64_t, log_receiver> waiting_;

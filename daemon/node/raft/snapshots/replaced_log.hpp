@@ -1,8 +1,13 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
 #include "coro/task.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -19,8 +24,15 @@ namespace quorumd::node {
 /// loop.
 class replaced_log {
  public:
-  replaced_log(const raft_context& context, const std::vector<node_id>& witnesses, snapshot_taker& taker)
-      : context_(context)
+  replaced_log(const turn_context& turn, raft::core& core, storage::wal& wal, const snapshot_folder& folder,
+               const apply_queues& stores, const applier& state, const std::vector<node_id>& witnesses,
+               snapshot_taker& taker)
+      : turn_(turn)
+      , core_(core)
+      , wal_(wal)
+      , folder_(folder)
+      , stores_(stores)
+      , state_(state)
       , witnesses_(witnesses)
       , taker_(taker) {}
 
@@ -40,7 +52,12 @@ class replaced_log {
   void free_before(const snapshot_mark& published);
   [[nodiscard]] coro::task<void> remove_snapshots_below(log_index keep);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  raft::core& core_;
+  storage::wal& wal_;
+  const snapshot_folder& folder_;
+  const apply_queues& stores_;
+  const applier& state_;
   const std::vector<node_id>& witnesses_;
   snapshot_taker& taker_;
   bool lacks_snapshot_ = false;

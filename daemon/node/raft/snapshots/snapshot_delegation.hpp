@@ -1,8 +1,12 @@
 #pragma once
 
-#include "daemon/node/raft/raft_context.hpp"
+#include "consensus/raft/core.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/raft/snapshots/installed_followers.hpp"
 #include "daemon/node/raft/snapshots/snapshot_sender.hpp"
+#include "daemon/node/state/snapshots/snapshot_place.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstdint>
 #include <map>
@@ -15,8 +19,14 @@ namespace quorumd::node {
 /// leader nothing. If no follower can, or one has failed, the leader sends its own. Belongs to the group's loop.
 class snapshot_delegation {
  public:
-  snapshot_delegation(const raft_context& context, snapshot_sender& own, installed_followers& installed)
-      : context_(context)
+  snapshot_delegation(const turn_context& turn, const snapshot_transfer_options& transfer_options, raft::core& core,
+                      const peer_map& peers, wire::peer_sender& transport, snapshot_sender& own,
+                      installed_followers& installed)
+      : turn_(turn)
+      , transfer_options_(transfer_options)
+      , core_(core)
+      , peers_(peers)
+      , transport_(transport)
       , own_(own)
       , installed_(installed) {}
 
@@ -42,7 +52,11 @@ class snapshot_delegation {
   [[nodiscard]] bool is_connected(node_id id) const;
   void end(node_id to, const std::string& why);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const snapshot_transfer_options& transfer_options_;
+  raft::core& core_;
+  const peer_map& peers_;
+  wire::peer_sender& transport_;
   snapshot_sender& own_;
   installed_followers& installed_;
   std::map<node_id, order> orders_;         ///< by the member that needs the snapshot

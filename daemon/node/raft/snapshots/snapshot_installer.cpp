@@ -57,15 +57,15 @@ void snapshot_installer::peer_lost(node_id peer) {
 
 void snapshot_installer::maintain() {
   if (has_useless()) came_.set();
-  if (!life_ || context_.loop.now() - life_->said < life_interval) return;
-  life_->said = context_.loop.now();
+  if (!life_ || turn_.loop.now() - life_->said < life_interval) return;
+  life_->said = turn_.loop.now();
   credit(life_->to, life_->number, life_->offset, wire::snapshot_status::more, {});
   for (const arrived& a : arrived_) // the next transfer waits for the current job
     if (a.chunk.offset == 0) credit(a.from, a.chunk.transfer, 0, wire::snapshot_status::more, {});
 }
 
 std::optional<storage::space_claim> snapshot_installer::claim() const {
-  if (!transfer_ || (!life_ && context_.loop.now() - transfer_->heard > silence_max)) return std::nullopt;
+  if (!transfer_ || (!life_ && turn_.loop.now() - transfer_->heard > silence_max)) return std::nullopt;
   return storage::space_claim{.snapshot_bytes = std::max(transfer_->file->bytes(), transfer_->received),
                               .written_bytes = transfer_->received,
                               .is_writing = true};
@@ -79,7 +79,7 @@ coro::task<void> snapshot_installer::run() {
     while (!arrived_.empty()) {
       arrived next = std::move(arrived_.front());
       arrived_.pop_front();
-      life_ = {.to = next.from, .number = next.chunk.transfer, .offset = 0, .said = context_.loop.now()};
+      life_ = {.to = next.from, .number = next.chunk.transfer, .offset = 0, .said = turn_.loop.now()};
       co_await receive(std::move(next));
       life_.reset();
     }
@@ -107,12 +107,12 @@ coro::task<void> snapshot_installer::receive(arrived a) {
     went_well = co_await copy_known(c);
   } else if (c.offset <= file.received()) {
     auto write = [&file, &c] { return file.write(c); };
-    const coro::time_point begun = context_.loop.now();
-    went_well = co_await context_.on_worker(std::move(write));
-    co_await pace_.after_piece(c.file_bytes(), context_.loop.now() - begun);
+    const coro::time_point begun = turn_.loop.now();
+    went_well = co_await folder_.on_worker(std::move(write));
+    co_await pace_.after_piece(c.file_bytes(), turn_.loop.now() - begun);
   }
   transfer_->received = file.received();
-  transfer_->heard = context_.loop.now();
+  transfer_->heard = turn_.loop.now();
   if (went_well && !file.complete()) {
     credit(a.from, c.transfer, file.received(), wire::snapshot_status::more, {});
     co_return;
@@ -138,18 +138,17 @@ coro::task<void> snapshot_installer::receive(arrived a) {
 
 coro::task<storage::result<void>> snapshot_installer::begin(node_id from, wire::snapshot_chunk c) {
   // Neither of these replaces the current transfer.
-  if (c.term < context_.core.hard().term) co_return outdated(context_.outside.snapshots.directory);
+  if (c.term < core_.hard().term) co_return outdated(folder_.place.directory);
   if (c.offset != 0)
-    co_return storage::error(storage::error_code::stopped, context_.outside.snapshots.directory,
-                             "the transfer was given up");
+    co_return storage::error(storage::error_code::stopped, folder_.place.directory, "the transfer was given up");
   transfer_.reset();
   unfinished_ = c.mark.index;
   // An open file keeps its room after its removal, so do without old blocks on a full volume.
-  const bool offers = !distrusts_ && context_.outside.wal.accepting_puts() && is_up(context_.peers, from);
+  const bool offers = !distrusts_ && wal_.accepting_puts() && is_up(peers_, from);
   stock_for_ = offers ? from : node_id();
   stock_.reset();
-  const snapshot_place& place = context_.outside.snapshots;
-  const auto file = context_.leftovers().shared(std::make_unique<snapshot_transfer>(place, c.mark, c.total_bytes));
+  const snapshot_place& place = folder_.place;
+  const auto file = folder_.leftovers.shared(std::make_unique<snapshot_transfer>(place, c.mark, c.total_bytes));
   std::unique_ptr<storage::block_stock> stock;
   auto open = [&] {
     if (offers) // before the rest of another transfer is removed
@@ -157,8 +156,8 @@ coro::task<storage::result<void>> snapshot_installer::begin(node_id from, wire::
         stock = std::move(*found);
     return file->open();
   };
-  auto opened = co_await context_.on_worker(std::move(open));
-  if (stock) stock_ = context_.leftovers().shared(std::move(stock));
+  auto opened = co_await folder_.on_worker(std::move(open));
+  if (stock) stock_ = folder_.leftovers.shared(std::move(stock));
   if (!opened) co_return opened;
   transfer_ = transfer{.from = from, .number = c.transfer, .file = file};
   if (stock_) co_await offer_stock();
@@ -169,7 +168,7 @@ coro::task<storage::result<void>> snapshot_installer::begin(node_id from, wire::
 coro::task<void> snapshot_installer::offer_stock() {
   for (bool more = true; more;) {
     auto find = [this] { return stock_->find_on(storage::block_looks); };
-    auto found = co_await context_.on_worker(std::move(find));
+    auto found = co_await folder_.on_worker(std::move(find));
     if (!found) { // the whole snapshot is sent
       stock_.reset();
       co_return;
@@ -180,10 +179,9 @@ coro::task<void> snapshot_installer::offer_stock() {
   for (std::size_t i = 0; i < heads.size(); i += wire::snapshot_known_max) {
     const auto begin = heads.begin() + static_cast<std::ptrdiff_t>(i);
     const std::size_t n = std::min(wire::snapshot_known_max, heads.size() - i);
-    context_.outside.transport.send(transfer_->from,
-                                    wire::snapshot_known{.group = context_.group(),
-                                                         .transfer = transfer_->number,
-                                                         .blocks = {begin, begin + static_cast<std::ptrdiff_t>(n)}});
+    transport_.send(transfer_->from, wire::snapshot_known{.group = core_.group(),
+                                                          .transfer = transfer_->number,
+                                                          .blocks = {begin, begin + static_cast<std::ptrdiff_t>(n)}});
   }
 }
 
@@ -198,66 +196,63 @@ coro::task<storage::result<void>> snapshot_installer::copy_known(const wire::sna
       if (stock_) return file.write(at, *stock_, head);
       return file.fail({storage::error_code::corrupt, {}, "blocks are left out that were not named"});
     };
-    const coro::time_point begun = context_.loop.now();
-    auto copied = co_await context_.on_worker(std::move(copy));
+    const coro::time_point begun = turn_.loop.now();
+    auto copied = co_await folder_.on_worker(std::move(copy));
     if (!copied) co_return copied;
     const std::uint64_t bytes = storage::bytes_of_block(head);
     at += bytes;
     life_->offset = transfer_->received = file.received();
-    co_await pace_.after_piece(bytes, context_.loop.now() - begun);
+    co_await pace_.after_piece(bytes, turn_.loop.now() - begun);
   }
   if (at == c.offset + c.known_bytes) co_return storage::result<void>();
   auto fail = [&file]() -> storage::result<void> {
     return file.fail({storage::error_code::corrupt, {}, "blocks of another length are left out than was said"});
   };
-  co_return co_await context_.on_worker(std::move(fail));
+  co_return co_await folder_.on_worker(std::move(fail));
 }
 
 /// Hands the snapshot to the core, unless the log catches up meanwhile.
 coro::task<storage::result<void>> snapshot_installer::finish(quorumd::term term, node_id leader) {
   snapshot_transfer& file = *transfer_->file; // only the caller ends the transfer
   // A log that waits for space needs a segment to record the snapshot.
-  const storage::wal& log = context_.outside.wal;
-  auto seal = [&file, place = context_.outside.snapshots,
-               needed = log.waits_for_room() ? log.budget().segment_bytes : 0]() -> storage::result<void> {
+  auto seal = [&file, place = folder_.place,
+               needed = wal_.waits_for_room() ? wal_.budget().segment_bytes : 0]() -> storage::result<void> {
     if (const auto free = place.files.free_bytes(place.directory); free && *free < needed)
       return file.fail({storage::error_code::no_space, place.directory, "the snapshot leaves no space for the log"});
     return file.seal();
   };
-  auto sealed = co_await context_.on_worker(std::move(seal));
+  auto sealed = co_await folder_.on_worker(std::move(seal));
   if (!sealed) co_return sealed;
-  const auto verifier = context_.leftovers().shared(std::make_unique<checksum_verifier>(context_.options.store));
+  const auto verifier = folder_.leftovers.shared(std::make_unique<checksum_verifier>(store_options_));
   for (;;) {
-    auto verify = [&] { return file.verify_on(*verifier, context_.options.transfers.slice_bytes); };
-    auto more = co_await context_.on_worker(std::move(verify));
+    auto verify = [&] { return file.verify_on(*verifier, transfer_options_.slice_bytes); };
+    auto more = co_await folder_.on_worker(std::move(verify));
     if (!more) co_return more.error();
     if (passed(file.mark())) co_return storage::result<void>();
     if (!*more) break;
-    if (term < context_.core.hard().term)
-      co_return outdated(context_.outside.snapshots.directory); // the core refuses it
+    if (term < core_.hard().term) co_return outdated(folder_.place.directory); // the core refuses it
   }
   applier::state received = verifier->take_state();
-  if (lacks_history(received, context_.machine.queues())) {
-    context_.core.withdraw();
-    context_.wake.set();
+  if (lacks_history(received, stores_)) {
+    core_.withdraw();
+    turn_.wake.set();
   }
-  if (context_.core.has_withdrawn()) // a start would install a published snapshot
-    co_return storage::error(storage::error_code::foreign, context_.outside.snapshots.directory,
+  if (core_.has_withdrawn()) // a start would install a published snapshot
+    co_return storage::error(storage::error_code::foreign, folder_.place.directory,
                              "the snapshot lacks writes that this member knows as committed");
   auto publish = [&file] { return file.publish(); };
-  auto published = co_await context_.on_worker(std::move(publish));
+  auto published = co_await folder_.on_worker(std::move(publish));
   if (passed(file.mark())) co_return storage::result<void>();
   if (!published) co_return published;
   unfinished_ = log_index();
   prepared_ = prepared_state{.mark = file.mark(), .state = std::move(received)};
-  context_.core.step(leader, raft::install_snapshot{.term = term, .mark = file.mark()});
+  core_.step(leader, raft::install_snapshot{.term = term, .mark = file.mark()});
   // The file survives a crash, so the leader shall keep the log after it from now on.
   credit(transfer_->from, transfer_->number, file.bytes(), wire::snapshot_status::done, {});
   co_await hand_over();
-  if (!context_.state.is_loading()) co_return storage::result<void>();
+  if (!state_.is_loading()) co_return storage::result<void>();
 
-  auto whole = co_await load_state(file, context_.options.store, context_.options.transfers.slice_bytes,
-                                   context_.leftovers(), context_.fatal);
+  auto whole = co_await load_state(file, store_options_, transfer_options_.slice_bytes, folder_.leftovers, turn_.fatal);
   if (!whole) co_return storage::error(storage::error_code::stopped, {}, "this member stops");
   prepared_ = prepared_state{.mark = file.mark(), .state = std::move(*whole), .write_number = 0};
   co_await hand_over();
@@ -266,7 +261,7 @@ coro::task<storage::result<void>> snapshot_installer::finish(quorumd::term term,
 
 /// Waits until the prepared state was taken or dropped.
 coro::task<void> snapshot_installer::hand_over() {
-  context_.wake.set();
+  turn_.wake.set();
   while (prepared_) co_await taken_.wait();
 }
 
@@ -275,17 +270,16 @@ coro::task<void> snapshot_installer::hand_over() {
 coro::task<void> snapshot_installer::remove_useless() {
   if (transfer_ && passed(transfer_->file->mark())) transfer_.reset();
   const log_index below = std::exchange(installed_, log_index());
-  auto remove = [place = context_.outside.snapshots, below,
-                 commit = context_.core.commit()]() -> storage::result<log_index> {
+  auto remove = [place = folder_.place, below, commit = core_.commit()]() -> storage::result<log_index> {
     if (below) {
       auto removed = storage::remove_snapshots_below(place.files, place.directory, place.group, below);
       if (!removed) return removed.error();
     }
     return storage::remove_received(place.files, place.directory, place.group, commit);
   };
-  auto left = co_await context_.on_worker(std::move(remove));
+  auto left = co_await folder_.on_worker(std::move(remove));
   unfinished_ = left ? *left : log_index();
-  if (!left) context_.observer.snapshot_failed("an old snapshot stays: " + left.error().message());
+  if (!left) turn_.observer.snapshot_failed("an old snapshot stays: " + left.error().message());
 }
 
 void snapshot_installer::installed(log_index index) {
@@ -307,27 +301,26 @@ std::optional<applier::state> snapshot_installer::take_installed(std::uint64_t p
 
 void snapshot_installer::drop_unwanted() {
   if (!prepared_ || prepared_->write_number) return;
-  context_.leftovers().discard(std::make_shared<applier::state>(std::move(prepared_->state)));
+  folder_.leftovers.discard(std::make_shared<applier::state>(std::move(prepared_->state)));
   prepared_.reset();
   taken_.set();
 }
 
 coro::task<void> snapshot_installer::refuse(node_id from, const wire::snapshot_chunk& c, storage::error e) {
-  if (e.code == storage::error_code::no_space) context_.outside.wal.report_no_space(e);
-  const std::string why = "receiving from " + context_.state.members().roster().name_of(from) + ": " + e.message();
+  if (e.code == storage::error_code::no_space) wal_.report_no_space(e);
+  const std::string why = "receiving from " + state_.members().roster().name_of(from) + ": " + e.message();
   // This version can never catch up.
-  if (e.code == storage::error_code::version) context_.fatal.fatal(coro::fatal_cause::version, why);
-  if (e.code != storage::error_code::stopped) context_.observer.snapshot_failed(why);
+  if (e.code == storage::error_code::version) turn_.fatal.fatal(coro::fatal_cause::version, why);
+  if (e.code != storage::error_code::stopped) turn_.observer.snapshot_failed(why);
   credit(from, c.transfer, 0, wire::snapshot_status::refused, e.message());
   if (e.code == storage::error_code::no_space) co_await replaced_.make_way(c.mark, c.total_bytes);
 }
 
 void snapshot_installer::credit(node_id to, std::uint64_t number, std::uint64_t offset, wire::snapshot_status status,
                                 std::string text) {
-  context_.outside.transport.send(
-      to,
-      wire::snapshot_credit{
-          .group = context_.group(), .transfer = number, .offset = offset, .status = status, .text = std::move(text)});
+  transport_.send(
+      to, wire::snapshot_credit{
+              .group = core_.group(), .transfer = number, .offset = offset, .status = status, .text = std::move(text)});
 }
 
 } // namespace quorumd::node

@@ -1,11 +1,19 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
 #include "coro/event.hpp"
 #include "coro/task.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/raft/snapshots/replaced_log.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
+#include "daemon/node/state/snapshots/snapshot_place.hpp"
 #include "daemon/node/state/snapshots/snapshot_transfer.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -20,12 +28,24 @@ namespace quorumd::node {
 /// whole state is loaded only then, and replaces the outline. Belongs to the group's loop.
 class snapshot_installer {
  public:
-  snapshot_installer(const raft_context& context, snapshot_pace& pace, replaced_log& replaced)
-      : context_(context)
+  snapshot_installer(const turn_context& turn, const snapshot_transfer_options& transfer_options,
+                     const kv::options& store_options, raft::core& core, const peer_map& peers,
+                     wire::peer_sender& transport, storage::wal& wal, const snapshot_folder& folder,
+                     const apply_queues& stores, const applier& state, snapshot_pace& pace, replaced_log& replaced)
+      : turn_(turn)
+      , transfer_options_(transfer_options)
+      , store_options_(store_options)
+      , core_(core)
+      , peers_(peers)
+      , transport_(transport)
+      , wal_(wal)
+      , folder_(folder)
+      , stores_(stores)
+      , state_(state)
       , pace_(pace)
       , replaced_(replaced)
-      , came_(context.loop)
-      , taken_(context.loop) {}
+      , came_(turn.loop)
+      , taken_(turn.loop) {}
 
   /// Endless: takes chunks as they come. Cancelled to end.
   [[nodiscard]] coro::task<void> run();
@@ -80,13 +100,20 @@ class snapshot_installer {
   [[nodiscard]] coro::task<storage::result<void>> copy_known(const wire::snapshot_chunk& c);
   [[nodiscard]] coro::task<void> refuse(node_id from, const wire::snapshot_chunk& c, storage::error e);
   [[nodiscard]] coro::task<void> remove_useless();
-  [[nodiscard]] bool has_useless() const {
-    return installed_ || (unfinished_ && unfinished_ <= context_.core.commit());
-  }
-  [[nodiscard]] bool passed(const snapshot_mark& mark) const { return mark.index <= context_.core.commit(); }
+  [[nodiscard]] bool has_useless() const { return installed_ || (unfinished_ && unfinished_ <= core_.commit()); }
+  [[nodiscard]] bool passed(const snapshot_mark& mark) const { return mark.index <= core_.commit(); }
   void credit(node_id to, std::uint64_t number, std::uint64_t offset, wire::snapshot_status status, std::string text);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const snapshot_transfer_options& transfer_options_;
+  const kv::options& store_options_;
+  raft::core& core_;
+  const peer_map& peers_;
+  wire::peer_sender& transport_;
+  storage::wal& wal_;
+  const snapshot_folder& folder_;
+  const apply_queues& stores_;
+  const applier& state_;
   snapshot_pace& pace_;
   replaced_log& replaced_;
   coro::event came_;

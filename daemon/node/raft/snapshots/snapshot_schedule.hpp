@@ -1,6 +1,9 @@
 #pragma once
 
-#include "daemon/node/raft/raft_context.hpp"
+#include "consensus/storage/wal.hpp"
+#include "daemon/node/raft/raft_options.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 
 #include <cstdint>
 
@@ -10,10 +13,13 @@ namespace quorumd::node {
 /// group's loop.
 class snapshot_schedule {
  public:
-  explicit snapshot_schedule(const raft_context& context)
-      : context_(context)
-      , policy_(context.options.snapshots)
-      , last_(context.state.applied()) {}
+  snapshot_schedule(const snapshot_policy& policy, group_id group, storage::wal& wal, const apply_queues& stores,
+                    const applier& state)
+      : policy_(policy)
+      , group_(group)
+      , wal_(wal)
+      , stores_(stores)
+      , last_(state.applied()) {}
 
   /// The newest snapshot has that index, and at most about the memory of the present state and the excess.
   void restart_at(log_index index, std::uint64_t excess_bytes = 0);
@@ -49,8 +55,10 @@ class snapshot_schedule {
   /// How much earlier than after `whole` this member takes its next snapshot.
   [[nodiscard]] std::uint64_t earlier(std::uint64_t whole) const;
 
-  const raft_context& context_;
-  const snapshot_policy policy_;
+  const snapshot_policy& policy_;
+  const group_id group_;
+  storage::wal& wal_;
+  const apply_queues& stores_;
   log_index last_;
   std::uint64_t excess_bytes_ = 0;
   std::uint64_t largest_bytes_ = 0; ///< the state's size at any snapshot so far

@@ -1,10 +1,15 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
 #include "coro/event.hpp"
 #include "coro/task.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/raft/snapshots/installed_followers.hpp"
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
+#include "daemon/node/state/snapshots/snapshot_place.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -22,7 +27,9 @@ namespace quorumd::node {
 /// group's loop.
 class snapshot_sender {
  public:
-  snapshot_sender(const raft_context& context, const std::vector<node_id>& witnesses, snapshot_taker& taker,
+  snapshot_sender(const turn_context& turn, const snapshot_transfer_options& transfer_options, raft::core& core,
+                  const raft::soft_state& soft, wire::peer_sender& transport, const snapshot_folder& folder,
+                  const apply_queues& stores, const std::vector<node_id>& witnesses, snapshot_taker& taker,
                   installed_followers& installed);
 
   /// The member needs a snapshot from this leader of that term.
@@ -95,7 +102,13 @@ class snapshot_sender {
   void found_damaged(transfer& t, const storage::error& e);
   void fail(transfer& t, std::string why);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const snapshot_transfer_options& transfer_options_;
+  raft::core& core_;
+  const raft::soft_state& soft_;
+  wire::peer_sender& transport_;
+  const snapshot_folder& folder_;
+  const apply_queues& stores_;
   snapshot_taker& taker_;
   installed_followers& installed_;
   const std::vector<node_id>& witnesses_;

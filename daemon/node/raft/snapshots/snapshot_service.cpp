@@ -5,36 +5,46 @@
 
 namespace quorumd::node {
 
-snapshot_service::snapshot_service(const raft_context& c, const std::vector<node_id>& witnesses)
-    : context_(c)
-    , taker_(c, *this)
-    , installed_(c, taker_)
-    , sender_(c, witnesses, taker_, installed_)
-    , delegation_(c, sender_, installed_)
-    , replaced_(c, witnesses, taker_)
-    , installer_(c, taker_.pace(), replaced_)
-    , eraser_(c, taker_)
-    , copies_(c, c.outside.snapshots, c.outside.snapshot_worker, c.machine.queues(), taker_.pace(), taker_) {}
+snapshot_service::snapshot_service(const turn_context& turn, const raft_ordering_options& options,
+                                   const raft_resources& outside, raft::core& core, const raft::soft_state& soft,
+                                   const peer_map& peers, state_machine& machine, const std::vector<node_id>& witnesses)
+    : turn_(turn)
+    , folder_{outside.snapshots, {turn.loop, outside.snapshot_worker, turn.tasks}}
+    , stores_(machine.queues())
+    , state_(machine.state_to_change())
+    , taker_(turn, options.snapshots, options.raft.joined_at, core, soft, outside.wal, folder_, machine.queues(),
+             machine.state_to_change(), *this)
+    , installed_(turn.loop, core, taker_)
+    , sender_(turn, options.transfers, core, soft, outside.transport, folder_, machine.queues(), witnesses, taker_,
+              installed_)
+    , delegation_(turn, options.transfers, core, peers, outside.transport, sender_, installed_)
+    , replaced_(turn, core, outside.wal, folder_, machine.queues(), machine.state_to_change(), witnesses, taker_)
+    , installer_(turn, options.transfers, options.store, core, peers, outside.transport, outside.wal, folder_,
+                 machine.queues(), machine.state_to_change(), taker_.pace(), replaced_)
+    , eraser_(turn, outside.wal, folder_, machine.queues(), taker_)
+    , copies_(turn, outside.snapshots, outside.snapshot_worker, machine.queues(), taker_.pace(), taker_)
+    , backups_(turn, options.snapshots.slice_bytes, core, folder_, machine.queues(), machine.state_to_change(),
+               taker_.pace())
+    , shipper_(turn, options.snapshots.archiver_timeout, core, outside.wal, machine.queues()) {}
 
 void snapshot_service::start() {
-  context_.tasks.spawn(taker_.run());
-  context_.tasks.spawn(installer_.run());
+  turn_.tasks.spawn(taker_.run());
+  turn_.tasks.spawn(installer_.run());
 }
 
 void snapshot_service::replace(applier::state received) {
   taker_.forget(received.store->applied());
   replaced_.installed();
   backups_.release_stores();
-  context_.tasks.spawn(
-      disposal::free(&context_.loop, &context_.outside.snapshot_worker,
-                     std::make_shared<applier::state>(context_.machine.queues().replace(std::move(received)))));
+  turn_.tasks.spawn(disposal::free(&turn_.loop, &folder_.leftovers.worker,
+                                   std::make_shared<applier::state>(stores_.replace(std::move(received)))));
 }
 
 void snapshot_service::replaced() {
-  if (context_.state.is_loading()) return;
+  if (state_.is_loading()) return;
   sender_.renewed();
-  installer_.installed(context_.state.applied());
-  context_.observer.snapshot_installed(context_.state.applied());
+  installer_.installed(state_.applied());
+  turn_.observer.snapshot_installed(state_.applied());
 }
 
 void snapshot_service::peer_began(node_id peer) {

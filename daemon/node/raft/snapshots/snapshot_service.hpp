@@ -1,7 +1,11 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
 #include "consensus/types/configuration.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/keyspace/state_machine.hpp"
+#include "daemon/node/raft/raft_options.hpp"
 #include "daemon/node/raft/snapshots/installed_followers.hpp"
 #include "daemon/node/raft/snapshots/keyspace_eraser.hpp"
 #include "daemon/node/raft/snapshots/log_shipper.hpp"
@@ -11,7 +15,10 @@
 #include "daemon/node/raft/snapshots/snapshot_sender.hpp"
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
 #include "daemon/node/raft/snapshots/tenant_backups.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/snapshots/snapshot_copies.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
 #include "wire/peer_message.hpp"
 
 #include <cstdint>
@@ -26,7 +33,9 @@ namespace quorumd::node {
 /// Belongs to the group's loop.
 class snapshot_service final : private snapshot_holders {
  public:
-  snapshot_service(const raft_context& c, const std::vector<node_id>& witnesses);
+  snapshot_service(const turn_context& turn, const raft_ordering_options& options, const raft_resources& outside,
+                   raft::core& core, const raft::soft_state& soft, const peer_map& peers, state_machine& machine,
+                   const std::vector<node_id>& witnesses);
 
   /// Starts the endless tasks, in the group's task group.
   void start();
@@ -61,7 +70,10 @@ class snapshot_service final : private snapshot_holders {
   void renewed() override { sender_.renewed(); }
   [[nodiscard]] std::optional<storage::space_claim> receiving() const override { return installer_.claim(); }
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const snapshot_folder folder_;
+  apply_queues& stores_;
+  const applier& state_;
   snapshot_taker taker_;
   installed_followers installed_;
   snapshot_sender sender_;
@@ -70,8 +82,8 @@ class snapshot_service final : private snapshot_holders {
   snapshot_installer installer_;
   keyspace_eraser eraser_;
   snapshot_copies copies_;
-  tenant_backups backups_{context_, taker_.pace()};
-  log_shipper shipper_{context_};
+  tenant_backups backups_;
+  log_shipper shipper_;
 };
 
 } // namespace quorumd::node

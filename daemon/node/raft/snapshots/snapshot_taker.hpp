@@ -1,10 +1,17 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
 #include "coro/event.hpp"
 #include "coro/task.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/raft/raft_options.hpp"
 #include "daemon/node/raft/snapshots/replay_peak.hpp"
 #include "daemon/node/raft/snapshots/snapshot_schedule.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "daemon/node/state/memory_budget.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
@@ -39,15 +46,25 @@ class snapshot_holders {
 /// writes wait, and the snapshot finishes. Belongs to the group's loop.
 class snapshot_taker final : public snapshot_producer {
  public:
-  snapshot_taker(const raft_context& context, snapshot_holders& holders)
-      : policy_(context.options.snapshots)
-      , context_(context)
+  snapshot_taker(const turn_context& turn, const snapshot_policy& policy, log_index joined_at, raft::core& core,
+                 const raft::soft_state& soft, storage::wal& wal, const snapshot_folder& folder, apply_queues& stores,
+                 const applier& state, snapshot_holders& holders)
+      : turn_(turn)
+      , policy_(policy)
+      , joined_at_(joined_at)
+      , core_(core)
+      , soft_(soft)
+      , wal_(wal)
+      , folder_(folder)
+      , stores_(stores)
+      , state_(state)
+      , memory_(stores.memory())
       , holders_(holders)
-      , pace_(context.loop, *this, policy_.rate)
-      , due_(context.loop)
-      , ready_(context.loop)
-      , schedule_(context)
-      , peak_(context.machine.queues().memory()) {}
+      , pace_(turn.loop, *this, policy.rate)
+      , due_(turn.loop)
+      , ready_(turn.loop)
+      , schedule_(policy, core.group(), wal, stores, state)
+      , peak_(memory_) {}
 
   /// Endless: takes a snapshot whenever one is due. Cancelled to end.
   [[nodiscard]] coro::task<void> run();
@@ -108,8 +125,16 @@ class snapshot_taker final : public snapshot_producer {
   [[nodiscard]] bool has_whole_state() const;
   [[nodiscard]] bool too_early() const;
 
-  const snapshot_policy policy_;
-  const raft_context& context_;
+  const turn_context& turn_;
+  const snapshot_policy& policy_;
+  const log_index joined_at_;
+  raft::core& core_;
+  const raft::soft_state& soft_;
+  storage::wal& wal_;
+  const snapshot_folder& folder_;
+  apply_queues& stores_;
+  const applier& state_;
+  memory_budget& memory_;
   snapshot_holders& holders_;
   snapshot_pace pace_;
   coro::event due_;

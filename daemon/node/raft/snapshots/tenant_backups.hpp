@@ -1,8 +1,13 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
 #include "coro/event.hpp"
 #include "coro/task.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/members/member_answer.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "daemon/node/state/snapshots/snapshot_folder.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 #include "daemon/protocol/protocol.hpp"
@@ -28,8 +33,14 @@ namespace quorumd::node {
 /// would keep old versions in memory. Each keyspace has one place in the line. Belongs to the group's loop.
 class tenant_backups {
  public:
-  tenant_backups(const raft_context& c, snapshot_pace& pace)
-      : context_(c)
+  tenant_backups(const turn_context& turn, std::size_t slice_bytes, const raft::core& core,
+                 const snapshot_folder& folder, apply_queues& stores, const applier& state, snapshot_pace& pace)
+      : turn_(turn)
+      , slice_bytes_(slice_bytes)
+      , core_(core)
+      , folder_(folder)
+      , stores_(stores)
+      , state_(state)
       , pace_(pace) {}
 
   /// Answers soon. The keyspace has applied everything that the backup must include.
@@ -71,7 +82,12 @@ class tenant_backups {
   void answer(backup& b, const snapshot_answer& a);
   void drop(backup& b);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const std::size_t slice_bytes_;
+  const raft::core& core_;
+  const snapshot_folder& folder_;
+  apply_queues& stores_;
+  const applier& state_;
   snapshot_pace& pace_;
   std::map<kv::keyspace_id, std::shared_ptr<backup>> backups_;
   std::deque<std::shared_ptr<backup>> line_; ///< those that do not run yet

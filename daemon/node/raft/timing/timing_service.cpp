@@ -23,22 +23,26 @@ configured_timers timers_of(const raft::options& o) {
 
 } // namespace
 
-timing_service::timing_service(const raft_context& c)
-    : context_(c)
-    , measures_(c.options.timing.mode != client::timing_mode::fixed)
-    , tick_(c.options.raft.tick_us)
-    , estimator_(c.self(), c.options.timing, timers_of(c.options.raft))
-    , now_(in_micros(c.loop.now().time_since_epoch()))
+timing_service::timing_service(const turn_context& turn, const timing_options& timing, raft::core& core,
+                               const peer_map& peers, wire::peer_sender& transport)
+    : turn_(turn)
+    , core_(core)
+    , peers_(peers)
+    , transport_(transport)
+    , measures_(timing.mode != client::timing_mode::fixed)
+    , tick_(core.settings().tick_us)
+    , estimator_(core.self(), timing, timers_of(core.settings()))
+    , now_(in_micros(turn.loop.now().time_since_epoch()))
     , patience_(estimator_.patience()) {
-  context_.outside.transport.set_patience(leader_, patience_);
+  transport.set_patience(leader_, patience_);
 }
 
 bool timing_service::measures_with(node_id id) const {
-  return measures_ && is_up(context_.peers, id);
+  return measures_ && is_up(peers_, id);
 }
 
 void timing_service::turn_begins(coro::duration late) {
-  now_ = in_micros(context_.loop.now().time_since_epoch());
+  now_ = in_micros(turn_.loop.now().time_since_epoch());
   estimator_.was_late(in_micros(late));
 }
 
@@ -54,7 +58,7 @@ void timing_service::heard(node_id from) {
 }
 
 void timing_service::took(node_id from, const raft::heartbeat& m) {
-  if (!measures_with(from) || m.term != context_.core.hard().term) return;
+  if (!measures_with(from) || m.term != core_.hard().term) return;
   follow_core();
   estimator_.promised(from, micros(m.within_us));
 }
@@ -65,14 +69,14 @@ void timing_service::took(node_id from, const raft::heartbeat_response& m) {
 
 void timing_service::members_changed() {
   if (!measures_) return;
-  const configuration& members = context_.core.members();
+  const configuration& members = core_.members();
   std::vector<node_id> voters = members.voters;
   voters.insert(voters.end(), members.outgoing.begin(), members.outgoing.end());
   estimator_.set_voters(now_, voters);
 }
 
 void timing_service::follow_core() {
-  const raft::soft_state soft = context_.core.soft();
+  const raft::soft_state soft = core_.soft();
   if (measures_) estimator_.follow(now_, soft.leader, soft.term);
 }
 
@@ -81,12 +85,11 @@ void timing_service::apply() {
   const micros before = patience_;
   if (measures_ && estimator_.update(now_)) {
     patience_ = estimator_.patience();
-    context_.core.set_timing(ticks_of(patience_), ticks_of(estimator_.heartbeat()));
+    core_.set_timing(ticks_of(patience_), ticks_of(estimator_.heartbeat()));
   }
-  const node_id leader = context_.core.soft().leader;
-  if (std::exchange(leader_, leader) != leader || patience_ != before)
-    context_.outside.transport.set_patience(leader, patience_);
-  if (patience_ != before) context_.observer.patience_changed(before, report());
+  const node_id leader = core_.soft().leader;
+  if (std::exchange(leader_, leader) != leader || patience_ != before) transport_.set_patience(leader, patience_);
+  if (patience_ != before) turn_.observer.patience_changed(before, report());
 }
 
 void timing_service::stamp(std::vector<raft::outgoing>& messages) const {

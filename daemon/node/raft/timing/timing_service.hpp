@@ -1,7 +1,10 @@
 #pragma once
 
-#include "daemon/node/raft/raft_context.hpp"
+#include "consensus/raft/core.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/raft/timing/timing_estimator.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstdint>
 #include <map>
@@ -13,7 +16,8 @@ namespace quorumd::node {
 /// core's timer and the transport's. Belongs to the group's loop.
 class timing_service {
  public:
-  explicit timing_service(const raft_context& c);
+  timing_service(const turn_context& turn, const timing_options& timing, raft::core& core, const peer_map& peers,
+                 wire::peer_sender& transport);
 
   /// The turn begins this much later than it was due.
   void turn_begins(coro::duration late);
@@ -42,7 +46,10 @@ class timing_service {
   [[nodiscard]] std::uint32_t ticks_of(micros time) const { return static_cast<std::uint32_t>(time / tick_); }
   void follow_core();
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  raft::core& core_;
+  const peer_map& peers_;
+  wire::peer_sender& transport_;
   const bool measures_;
   const micros tick_;
   timing_estimator estimator_;

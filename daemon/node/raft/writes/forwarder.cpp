@@ -9,21 +9,21 @@
 namespace quorumd::node {
 
 void forwarder::forward(node_id leader, write_request r) {
-  const auto remaining = std::chrono::duration_cast<std::chrono::milliseconds>(r.deadline - context_.loop.now());
-  if (remaining.count() <= 0) return context_.sinks.write_failed(r.to, request_errc::timeout);
+  const auto remaining = std::chrono::duration_cast<std::chrono::milliseconds>(r.deadline - turn_.loop.now());
+  if (remaining.count() <= 0) return turn_.sinks.write_failed(r.to, request_errc::timeout);
   const std::uint64_t id = first_id_ + sent_.size();
   const auto its = command_bytes::of(std::as_const(r.command).payload().size(), r.bulk);
   sent_.push_back({leader, r.deadline, r.to, its, r.keyspace});
   bytes_ += its;
   by_keyspace_.add(r.keyspace, its.all);
   ++size_;
-  context_.stages.forwarded(id, r.arrival);
-  r.to.enter(request_stage::forward, context_.stages.turn());
-  context_.outside.transport.send(leader, wire::forward_request{.id = id,
-                                                                .group = context_.group(),
-                                                                .remaining = wire::remaining_behind(remaining),
-                                                                .command = std::move(r.command),
-                                                                .bulk = r.bulk});
+  turn_.stages.forwarded(id, r.arrival);
+  r.to.enter(request_stage::forward, turn_.stages.turn());
+  transport_.send(leader, wire::forward_request{.id = id,
+                                                .group = group_,
+                                                .remaining = wire::remaining_behind(remaining),
+                                                .command = std::move(r.command),
+                                                .bulk = r.bulk});
 }
 
 forwarder::sent_write forwarder::take(sent_write& w) {
@@ -34,7 +34,7 @@ forwarder::sent_write forwarder::take(sent_write& w) {
 
 void forwarder::fail(sent_write& w, request_errc why) {
   --size_;
-  context_.sinks.write_failed(take(w).to, why);
+  turn_.sinks.write_failed(take(w).to, why);
 }
 
 void forwarder::drop_ended() {
@@ -44,11 +44,11 @@ void forwarder::drop_ended() {
 void forwarder::answered(node_id leader, wire::forward_reply m) {
   const std::uint64_t place = m.id - first_id_;
   if (place >= sent_.size() || sent_[place].leader != leader) return;
-  context_.stages.forward_answered(m.id);
+  turn_.stages.forward_answered(m.id);
   held_answer a{take(sent_[place]), std::move(m)};
   drop_ended();
   if (a.reply.error != request_errc::none || is_applied(a)) return tell(a);
-  a.of.deadline = std::min(a.of.deadline, context_.loop.now() + context_.options.answers_held_max);
+  a.of.deadline = std::min(a.of.deadline, turn_.loop.now() + held_max_);
   held_.push_back(std::move(a));
 }
 
@@ -73,7 +73,7 @@ void forwarder::applied() {
 
 void forwarder::tell(const held_answer& a) {
   --size_;
-  sink_set& sinks = context_.sinks;
+  sink_set& sinks = turn_.sinks;
   if (a.reply.error != request_errc::none) return sinks.write_failed(a.of.to, a.reply.error, a.reply.text);
   if (const auto r = kv::decode_result(a.reply.result.bytes)) return sinks.wrote(a.of.to, *r);
   sinks.failed(a.of.to, request_errc::unknown); // applied, with a result that this version cannot read

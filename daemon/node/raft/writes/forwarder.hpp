@@ -1,7 +1,9 @@
 #pragma once
 
 #include "daemon/node/common/requests/keyspace_bytes.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -16,10 +18,14 @@ namespace quorumd::node {
 /// a watch. If this node lags far, the answer leaves after a while anyway. Belongs to the group's loop.
 class forwarder final : public request_queue {
  public:
-  explicit forwarder(const raft_context& c)
-      : context_(c)
-      , stores_(c.machine.queues())
-      , first_id_(c.first_id()) {}
+  forwarder(const turn_context& turn, coro::duration held_max, group_id group, std::uint64_t first_id,
+            wire::peer_sender& transport, const apply_queues& stores)
+      : turn_(turn)
+      , held_max_(held_max)
+      , group_(group)
+      , transport_(transport)
+      , stores_(stores)
+      , first_id_(first_id) {}
 
   void forward(node_id leader, write_request r);
   /// Only the first answer of the member that was asked counts.
@@ -57,7 +63,10 @@ class forwarder final : public request_queue {
   [[nodiscard]] bool is_applied(const held_answer& a) const;
   void tell(const held_answer& a);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const coro::duration held_max_;
+  const group_id group_;
+  wire::peer_sender& transport_;
   const apply_queues& stores_;
   std::uint64_t first_id_; ///< that of the oldest write in sent_
   std::deque<sent_write> sent_;

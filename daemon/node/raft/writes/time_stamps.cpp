@@ -5,13 +5,13 @@
 namespace quorumd::node {
 
 void time_stamps::stamp(std::span<proposal> commands) {
-  const std::uint64_t own_ms = context_.loop.timers().the_clock().calendar_ms();
-  if ((own_ms + correction_ms_) / 1000 != second_ || context_.core.hard().term != term_) {
+  const std::uint64_t own_ms = loop_.calendar_ms();
+  if ((own_ms + correction_ms_) / 1000 != second_ || core_.hard().term != term_) {
     const calendar_bounds time = cluster_.calendar(own_ms);
     is_disputed_ = time.is_disputed;
     correction_ms_ = time.likely_ms - own_ms;
     second_ = (own_ms + correction_ms_) / 1000;
-    term_ = context_.core.hard().term;
+    term_ = core_.hard().term;
     stamped_.clear();
   }
   for (proposal& p : commands) {

@@ -1,7 +1,8 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "coro/loop.hpp"
 #include "daemon/node/common/members/cluster_view.hpp"
-#include "daemon/node/raft/raft_context.hpp"
 
 #include <absl/container/flat_hash_set.h>
 #include <span>
@@ -12,14 +13,15 @@ namespace quorumd::node {
 /// without further bytes or entries. Belongs to the group's loop.
 class time_stamps {
  public:
-  time_stamps(const raft_context& c, const cluster_view& cluster)
-      : context_(c)
+  time_stamps(coro::loop& loop, raft::core& core, const cluster_view& cluster)
+      : loop_(loop)
+      , core_(core)
       , cluster_(cluster) {}
 
   /// Stamps the commands, and proposes them as raft::core::propose() does.
   [[nodiscard]] auto propose(std::span<proposal> commands) {
     stamp(commands);
-    auto placed = context_.core.propose(commands);
+    auto placed = core_.propose(commands);
     if (!placed) stamped_.clear();
     return placed;
   }
@@ -27,7 +29,8 @@ class time_stamps {
  private:
   void stamp(std::span<proposal> commands);
 
-  const raft_context& context_;
+  coro::loop& loop_;
+  raft::core& core_;
   const cluster_view& cluster_;
   chunk_arena arena_{4096};
   std::uint64_t correction_ms_ = 0; ///< from this member's clock to the cluster's, modulo 2^64

@@ -1,18 +1,26 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
+#include "consensus/storage/wal.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/requests/command_log.hpp"
 #include "daemon/node/common/requests/keyspace_queue.hpp"
 #include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/common/requests/request_queues.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/group/batch_merger.hpp"
-#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/keyspace/state_machine.hpp"
+#include "daemon/node/raft/raft_options.hpp"
 #include "daemon/node/raft/writes/batch_rhythm.hpp"
 #include "daemon/node/raft/writes/forward_replies.hpp"
 #include "daemon/node/raft/writes/forwarder.hpp"
 #include "daemon/node/raft/writes/pending_growth.hpp"
 #include "daemon/node/raft/writes/site_admission.hpp"
 #include "daemon/node/raft/writes/time_stamps.hpp"
+#include "daemon/node/state/applier.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/store_quota.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -30,7 +38,9 @@ namespace quorumd::node {
 /// kv::keyspace_level waits for the first keyspace, because it also takes rights away.
 class write_path final : public request_queue {
  public:
-  write_path(const raft_context& c, time_stamps& stamps);
+  write_path(const turn_context& turn, const raft_ordering_options& options, const raft_resources& outside,
+             raft::core& core, const raft::soft_state& soft, peer_map& peers, state_machine& machine,
+             command_log& commands_log, time_stamps& stamps);
 
   void add(write_request r);
   /// Proposes or forwards the writes whose turn it is. Call it once a turn.
@@ -70,7 +80,7 @@ class write_path final : public request_queue {
   };
   /// The member to forward to; 0 if there is none.
   [[nodiscard]] node_id reachable_leader() const;
-  [[nodiscard]] bool passes_on() const { return context_.loop.now() < passes_on_until_; }
+  [[nodiscard]] bool passes_on() const { return turn_.loop.now() < passes_on_until_; }
   /// Whether this member leads, or has a stream with room to the leader.
   [[nodiscard]] bool may_send() const;
   void pass_questions();
@@ -101,7 +111,16 @@ class write_path final : public request_queue {
   void append_batch();
   void wait_again(write_request r);
 
-  const raft_context& context_;
+  const turn_context& turn_;
+  const write_limits& limits_;
+  raft::core& core_;
+  const raft::soft_state& soft_;
+  peer_map& peers_;
+  wire::peer_sender& transport_;
+  storage::wal& wal_;
+  state_machine& machine_;
+  const applier& state_;
+  command_log& commands_log_;
   const apply_queues& stores_;
   pending_table& pending_; ///< gets the proposed requests
   time_stamps& stamps_;

@@ -18,7 +18,7 @@ struct driver_rig : raft_world {
   std::vector<node_id> witnesses;
   fake_producer producer;
   snapshot_pace pace{loop, producer, 0};
-  log_driver driver{context, witnesses, pace};
+  log_driver driver{turns, options.gather_max, core, outside.transport, outside.wal, witnesses, pace};
 
   /// The leader appends an entry: the acknowledgement depends on the write.
   raft::ready append() {

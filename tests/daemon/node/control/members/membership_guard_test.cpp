@@ -11,7 +11,7 @@ namespace {
 
 struct guard_rig : members_world {
   fake_registry streams;
-  membership_guard guard{context, streams, 60};
+  membership_guard guard{turns, options.self, core, soft, peers, state, ready, streams, 60};
 };
 
 } // namespace

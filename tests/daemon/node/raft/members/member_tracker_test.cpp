@@ -10,8 +10,6 @@ namespace quorumd::node::test {
 namespace {
 
 struct tracker_rig : members_world {
-  tracker_rig() { options.raft.election_ticks = 30; }
-
   [[nodiscard]] std::vector<std::string> reachable() const {
     std::vector<std::string> names;
     for (const wire::member& m : tracker.reachable()) names.push_back(m.name);

@@ -17,15 +17,18 @@ struct no_fatal final : coro::fatal_hook {
   void fatal(coro::fatal_cause, const std::string& reason) override { FAIL(reason); }
 };
 
+constexpr snapshot_policy every_hundred{.every_entries = 100, .trailing_entries = 0, .trailing_bytes = 0};
+
 /// One member's snapshots. n1 leads, and n2 is an empty learner. The log's loop is the group's.
 struct member {
-  explicit member(snapshot_policy policy = {.every_entries = 100, .trailing_entries = 0, .trailing_bytes = 0},
-                  node_id self = n1)
+  explicit member(snapshot_policy policy = every_hundred, node_id self = n1, log_index joined_at = {})
       : world(with_learner(), {.self = self}) {
     world.options.snapshots = policy;
+    world.options.raft.joined_at = joined_at;
     world.outside.snapshots.cluster = cluster_id(1);
     REQUIRE(world.disk.make_directory(world.outside.snapshots.directory).has_value());
-    snapshots.emplace(context, witnesses);
+    snapshots.emplace(turns, world.options, world.outside, world.core, world.soft, world.peers, world.stores,
+                      witnesses);
     if (self == n1) world.lead();
     on_loop([this] { snapshots->start(); });
   }
@@ -75,8 +78,6 @@ struct member {
   no_fatal fatal;
   turn_context turns{wal.loop,     wake,        wal.tasks,     fatal,          world,         world.ticks,
                      world.stages, world.sinks, world.waiting, world.admitted, world.presence};
-  raft_context context{turns,      world.options, world.outside, world.stores, world.state,
-                       world.core, world.soft,    world.peers,   world.log,    world.health};
   std::vector<node_id> witnesses;
   std::optional<snapshot_service> snapshots;
 };
@@ -113,8 +114,7 @@ TEST_CASE("snapshots: one is taken after enough entries, and the log may begin a
 
 // A node that joined was told who the members are, and not who they were at each earlier index.
 TEST_CASE("snapshots: none is taken at an index whose members are unknown") {
-  member m;
-  m.world.options.raft.joined_at = log_index(150);
+  member m(every_hundred, n1, log_index(150));
   m.apply(100);
   CHECK(m.kept_from() == log_index(1));
   m.apply(50);

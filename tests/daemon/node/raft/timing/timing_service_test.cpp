@@ -22,13 +22,9 @@ struct timed_follower : raft_world {
     return o;
   }
 
-  const raft_context& with_mode(client::timing_mode mode) {
-    options.timing = {.mode = mode, .minute = 600ms};
-    return context;
-  }
   explicit timed_follower(client::timing_mode mode)
       : raft_world({.members = {.voters = {n1, n2, n3}}}, slow_timers())
-      , service(with_mode(mode)) {
+      , service(turns, {.mode = mode, .minute = 600ms}, core, peers, outside.transport) {
     peers[n2].up = true;
     const raft::heartbeat beat{.term = term(1), .commit = {}, .within_us = 10'000};
     for (int i = 0; i < 2000; ++i) {

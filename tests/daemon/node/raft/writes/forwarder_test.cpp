@@ -9,11 +9,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct forward_rig : raft_world {
-  forward_rig() { options.answers_held_max = 500ms; }
+constexpr std::uint64_t first_id = 1000;
 
+struct forward_rig : raft_world {
   client_sink client;
-  forwarder forwards{context};
+  forwarder forwards{turns, 500ms, options.raft.group, first_id, outside.transport, queues};
 
   /// Forwards a put to n2, and returns the number under which n2 answers it.
   std::uint64_t put(std::uint64_t id, coro::duration patience = 1s) {
@@ -43,7 +43,7 @@ struct forward_rig : raft_world {
 TEST_CASE("forwarder: an answer waits until this node has applied what it tells of") {
   forward_rig r;
   const std::uint64_t id = r.put(1);
-  REQUIRE(id == r.context.first_id());
+  REQUIRE(id == first_id);
   r.forwards.answered(n2, r.done(id, 7));
   CHECK(r.client.heard().empty());
   CHECK(r.forwards.size() == 1);

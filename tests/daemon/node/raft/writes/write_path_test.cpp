@@ -20,15 +20,14 @@ struct write_rig : raft_world {
   client_sink client;
   store_quota quota{state, *this};
   lone_cluster alone;
-  time_stamps stamps{context, alone};
-  write_path writes{context, stamps};
+  time_stamps stamps{turns.loop, core, alone};
+  write_path writes{turns, options, outside, core, soft, peers, stores, log, stamps};
 
   write_rig(std::in_place_t, const roster& members)
       : raft_world(members) {}
-  explicit write_rig(const write_limits& limits = {},
-                     std::size_t uncommitted_bytes_max = std::size_t{64} * 1024 * 1024) {
+  explicit write_rig(const write_limits& limits = {}, std::size_t uncommitted_bytes_max = std::size_t{64} * 1024 * 1024)
+      : raft_world(core_world::alone(), {.self = n1, .uncommitted_bytes_max = uncommitted_bytes_max}) {
     static_cast<write_limits&>(options) = limits;
-    options.raft.uncommitted_bytes_max = uncommitted_bytes_max;
   }
 
   void put(std::uint64_t id, const std::string& value = "value", std::uint32_t slot = 0,

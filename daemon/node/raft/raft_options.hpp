@@ -1,28 +1,18 @@
 #pragma once
 
 #include "consensus/raft/core.hpp"
-#include "consensus/storage/wal.hpp"
 #include "daemon/node/common/members/group_board.hpp"
-#include "daemon/node/common/members/member_answer.hpp"
-#include "daemon/node/common/members/peer_map.hpp"
 #include "daemon/node/common/members/roster.hpp"
 #include "daemon/node/common/members/route_table.hpp"
-#include "daemon/node/common/requests/command_log.hpp"
-#include "daemon/node/common/turn_context.hpp"
-#include "daemon/node/group/replica_health.hpp"
-#include "daemon/node/keyspace/state_machine.hpp"
+#include "daemon/node/group/replica_resources.hpp"
 #include "daemon/node/raft/timing/timing_options.hpp"
-#include "daemon/node/state/snapshots/disposal.hpp"
 #include "daemon/node/state/snapshots/snapshot_place.hpp"
 #include "wire/handshake.hpp"
-#include "wire/peer_sender.hpp"
 
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 namespace quorumd::node {
 
@@ -61,6 +51,10 @@ struct consistency_options {
   coro::duration every = std::chrono::seconds(10); ///< between two comparisons of the states; 0: never
 };
 
+/// A new member's number, by its name (or its address while it has none) and by the last change of the members. So a
+/// member that is added again gets a new one. 0 if the text can be neither a name nor an address.
+using member_numbering = std::function<node_id(std::string_view, log_index)>;
+
 struct raft_ordering_options : write_limits {
   raft::options raft;
   timing_options timing;
@@ -70,9 +64,7 @@ struct raft_ordering_options : write_limits {
   coro::duration gather_max{};                               ///< see spare_follower; 0: every append is written at once
   snapshot_policy snapshots;
   snapshot_transfer_options transfers;
-  /// A new member's number, by its name (or its address while it has none) and by the last change of the members. So
-  /// a member that is added again gets a new one. 0 if the text can be neither a name nor an address.
-  std::function<node_id(std::string_view, log_index)> id_of = [](std::string_view, log_index) { return node_id(); };
+  member_numbering id_of = [](std::string_view, log_index) { return node_id(); };
   /// Null: this member neither tells nor learns routes.
   std::shared_ptr<route_table> routes;
   roster introduced; ///< the members as the leader named them when this node joined; index 0: it did not join
@@ -82,33 +74,6 @@ struct raft_ordering_options : write_limits {
 
 struct raft_resources : replica_resources {
   group_board& board;
-};
-
-/// A raft_ordering lends this to its parts.
-struct raft_context : turn_context {
-  const raft_ordering_options& options;
-  const raft_resources& outside;
-  state_machine& machine;
-  const applier& state;
-  raft::core& core;
-  const raft::soft_state& soft; ///< as it was announced last
-  peer_map& peers;
-  command_log& log;
-  replica_health& health;
-
-  [[nodiscard]] group_id group() const { return options.raft.group; }
-  [[nodiscard]] node_id self() const { return options.raft.self; }
-  [[nodiscard]] bool leads() const { return soft.role == raft::role::leader; }
-  /// A late answer to this node's earlier life must name none of the requests of this one.
-  [[nodiscard]] std::uint64_t first_id() const { return wire::first_id_of(group(), options.self.boot); }
-  /// A leader with longer writes might step down. A write may wait for another one, so half the limit counts.
-  [[nodiscard]] coro::duration slow_write() const { return clock.tick() * options.raft.disk_stall_ticks / 2; }
-  [[nodiscard]] disposal leftovers() const { return {loop, outside.snapshot_worker, tasks}; }
-  /// Runs a job that touches snapshot files.
-  template <class F>
-  [[nodiscard]] auto on_worker(F job) const {
-    return coro::run_on(outside.snapshot_worker, loop, std::move(job));
-  }
 };
 
 } // namespace quorumd::node
