@@ -5,6 +5,7 @@
 #include "daemon/kv/store.hpp"
 
 #include <algorithm>
+#include <format>
 #include <set>
 #include <utility>
 
@@ -165,63 +166,80 @@ std::optional<std::uint64_t> copy_limits::of(std::string_view prefix) const {
   return std::min(in_store(prefix).value_or(UINT64_MAX), share(prefix, left, writer_->bytes));
 }
 
-std::string copy_limits::refusal(std::string_view prefix, std::uint64_t limit) const {
-  const std::string what = "the copy would exceed its limit of " + std::to_string(limit) + " bytes";
-  const bool is_capped = configured(prefix) > limit;
-  if (limit != in_store(prefix))
-    return what + ", its share of " + member_quota_advice + (is_capped ? "" : ", or run 'quorumd link limit'") +
-           " in the copy's cluster";
-  return what + (limit == configured(prefix) ? "" : ", its share of storage.quota_bytes and of the memory") +
-         "; delete keys at the source, or " + (is_capped ? "raise those" : "run 'quorumd link limit'") +
-         " in the copy's cluster";
+std::string copy_refusal::message() const {
+  const auto exceeds = [this](std::string_view rest) {
+    return std::format("the copy would exceed its limit of {} bytes{} in the copy's cluster", limit, rest);
+  };
+  switch (by) {
+  case cause::configured_limit:
+    return exceeds("; delete keys at the source, or run 'quorumd link limit'");
+  case cause::share_of_store:
+    return exceeds(std::format(", its share of storage.quota_bytes and of the memory; delete keys at the source, or {}",
+                               is_capped ? "raise those" : "run 'quorumd link limit'"));
+  case cause::share_of_writer:
+    return exceeds(
+        std::format(", its share of {}{}", member_quota_advice, is_capped ? "" : ", or run 'quorumd link limit'"));
+  case cause::reserve_of_writer:
+    return std::format("the copy would exceed its limit, and use the last tenth of {}", member_quota_advice);
+  case cause::nested_copies:
+    return describe(errc::mark_invalid);
+  case cause::own_keys:
+    return "the site's prefix has keys of its own, and no checkpoint. To replace them by a copy, run 'quorumd link "
+           "reset --force' in the copy's cluster";
+  }
+  std::unreachable();
 }
 
-std::string copy_limits::objection_to(const std::vector<operation>& branch) const {
+copy_refusal copy_limits::beyond(std::string_view prefix, std::uint64_t limit) const {
+  using enum copy_refusal::cause;
+  const auto in_this_store = limit == configured(prefix) ? configured_limit : share_of_store;
+  return {limit == in_store(prefix) ? in_this_store : share_of_writer, limit, configured(prefix) > limit};
+}
+
+std::optional<copy_refusal> copy_limits::objection_to(const std::vector<operation>& branch) const {
   planned_changes plan(branch);
   std::string_view outer;
   for (const std::string_view prefix : plan.marked()) {
     const auto limit = can_be_copied(prefix) ? of(prefix) : std::nullopt;
     if (!limit || size_of(prefix) + plan.put_bytes() <= *limit) continue;
     // This bounds the work: each key is looked up once.
-    if (!outer.empty() && prefix.starts_with(outer)) return describe(errc::mark_invalid);
+    if (!outer.empty() && prefix.starts_with(outer)) return copy_refusal{copy_refusal::cause::nested_copies};
     outer = prefix;
     const auto [growth, charged] = plan.cost_under(prefix, store_, writer_);
-    if (growth > 0 && size_of(prefix) + static_cast<std::uint64_t>(growth) > *limit) return refusal(prefix, *limit);
+    if (growth > 0 && size_of(prefix) + static_cast<std::uint64_t>(growth) > *limit) return beyond(prefix, *limit);
     if (charged != 0 && writer_->used_bytes + charged > writer_->bytes - writer_->bytes / 10)
-      return std::string("the copy would exceed its limit, and use the last tenth of ") + member_quota_advice;
+      return copy_refusal{copy_refusal::cause::reserve_of_writer};
   }
-  return {};
+  return std::nullopt;
 }
 
-std::string copy_limits::objection_to(const command& c) const {
+std::optional<copy_refusal> copy_limits::objection_to(const command& c) const {
   const auto* t = std::get_if<txn>(&c);
-  if (t == nullptr) return {};
-  const std::string why = objection_to(t->success);
-  return why.empty() ? objection_to(t->failure) : why;
+  if (t == nullptr) return std::nullopt;
+  const auto no = objection_to(t->success);
+  return no ? no : objection_to(t->failure);
 }
 
 bool copy_limits::has_capacity(std::string_view prefix, std::uint64_t bytes) const {
   return size_of(prefix) + bytes <= of(prefix).value_or(UINT64_MAX);
 }
 
-std::string copy_limits::objection_to_site(std::string_view prefix, const command& c) const {
+std::optional<copy_refusal> copy_limits::objection_to_site(std::string_view prefix, const command& c) const {
   // Only a copy has a running size. A count for each request would let a site stall the leader.
   if (store_.copies() == nullptr || !store_.copies()->all().contains(prefix)) {
     const std::string end = prefix_end(prefix);
     const auto found =
         store_.range({.key = prefix, .range_end = end, .limit = 1, .keys_only = true, .skip_count = true});
-    if (!found || !found->kvs.empty())
-      return "the site's prefix has keys of its own, and no checkpoint. To replace them by a copy, run 'quorumd link "
-             "reset --force' in the copy's cluster";
+    if (!found || !found->kvs.empty()) return copy_refusal{copy_refusal::cause::own_keys};
   }
   const auto exceeds = [&](const std::vector<operation>& branch) {
     const std::int64_t growth = planned_changes(branch).cost_under(prefix, store_, {}).growth;
     return growth > 0 && !has_capacity(prefix, static_cast<std::uint64_t>(growth));
   };
-  if (has_capacity(prefix, put_bytes_under(prefix, c))) return {};
+  if (has_capacity(prefix, put_bytes_under(prefix, c))) return std::nullopt;
   const auto* const t = std::get_if<txn>(&c);
   const bool is_beyond = t != nullptr ? exceeds(t->success) || exceeds(t->failure) : exceeds({{std::get<put>(c)}});
-  return is_beyond ? refusal(prefix, *of(prefix)) : std::string();
+  return is_beyond ? std::optional(beyond(prefix, *of(prefix))) : std::nullopt;
 }
 
 } // namespace quorumd::kv

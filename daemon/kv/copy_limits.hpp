@@ -37,6 +37,23 @@ struct writer_quota {
   std::function<std::uint64_t(const put&)> charge;
 };
 
+/// Why a link's write is refused.
+struct copy_refusal {
+  enum class cause : std::uint8_t {
+    configured_limit,
+    share_of_store,
+    share_of_writer,
+    reserve_of_writer, ///< the write would use the last tenth of the writer's quota
+    nested_copies,
+    own_keys, ///< the site's prefix has keys, and no checkpoint
+  };
+  cause by;
+  std::uint64_t limit = 0;
+  bool is_capped = false; ///< the configured limit is larger, so raising it would not help
+
+  [[nodiscard]] std::string message() const;
+};
+
 /// The sizes to which the copies in a store may grow. They decide which commands are proposed, never how they are
 /// applied.
 ///
@@ -52,11 +69,11 @@ class copy_limits {
 
   /// Empty: the copy has no limit.
   [[nodiscard]] std::optional<std::uint64_t> of(std::string_view prefix) const;
-  /// Why the command is refused; empty unless it makes a copy grow beyond its limit.
-  [[nodiscard]] std::string objection_to(const command& c) const;
+  /// Nothing unless the command makes a copy grow beyond its limit.
+  [[nodiscard]] std::optional<copy_refusal> objection_to(const command& c) const;
   /// Likewise for a site's command that puts keys under its prefix. A site can delete or omit its checkpoint, so this
   /// does not rely on one.
-  [[nodiscard]] std::string objection_to_site(std::string_view prefix, const command& c) const;
+  [[nodiscard]] std::optional<copy_refusal> objection_to_site(std::string_view prefix, const command& c) const;
   /// Whether the copy stays within its limit if it grows by so much.
   [[nodiscard]] bool has_capacity(std::string_view prefix, std::uint64_t bytes) const;
 
@@ -66,8 +83,8 @@ class copy_limits {
   /// The limit of a copy to which all other keys leave so much of that capacity.
   [[nodiscard]] std::uint64_t share(std::string_view prefix, std::uint64_t left, std::uint64_t capacity) const;
   [[nodiscard]] std::optional<std::uint64_t> in_store(std::string_view prefix) const;
-  [[nodiscard]] std::string objection_to(const std::vector<operation>& branch) const;
-  [[nodiscard]] std::string refusal(std::string_view prefix, std::uint64_t limit) const;
+  [[nodiscard]] std::optional<copy_refusal> objection_to(const std::vector<operation>& branch) const;
+  [[nodiscard]] copy_refusal beyond(std::string_view prefix, std::uint64_t limit) const;
 
   const store& store_;
   const std::uint64_t live_bytes_;

@@ -24,7 +24,7 @@ struct batch_body {
 [[nodiscard]] bytes encode(const batch_body& b);
 [[nodiscard]] std::optional<batch_body> parse_body(std::span<const std::byte> from);
 
-/// What a HotStuff cluster does not offer.
+/// The requests that a HotStuff cluster does not offer.
 enum class unoffered : std::uint8_t {
   long_key,
   unbounded_range,

@@ -40,8 +40,8 @@ void own_writes::add(write_request r, std::optional<ledger::signature_request> s
     if (state_.is_loading()) return turn_.sinks.write_failed(r.to, request_errc::overloaded);
     const kv::copy_limits limits(state_.store(), memory.free_bytes(), waiting_bytes_,
                                  own_quota(self_, runner_, state_.store()));
-    if (const std::string why = limits.objection_to(c->what); !why.empty())
-      return turn_.sinks.write_failed(r.to, request_errc::no_space, why);
+    if (const auto no = limits.objection_to(c->what))
+      return turn_.sinks.write_failed(r.to, request_errc::no_space, no->message());
   }
   if (waiting_.size() >= waiting_max_) return turn_.sinks.write_failed(r.to, request_errc::overloaded);
   if (c->by) r.command = kv::encode_command(arena_, c->what, c->call);

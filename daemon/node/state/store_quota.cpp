@@ -1,8 +1,8 @@
 #include "daemon/node/state/store_quota.hpp"
 
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/kv/copy_limits.hpp"
 
+#include <format>
 #include <utility>
 #include <variant>
 
@@ -15,24 +15,27 @@ kv::quota_use quota_use_of(const kv::store& s) {
           .keys = s.keys()};
 }
 
-std::string quota_objection(const kv::store& s, std::uint64_t request_bytes, kv::keyspace_id of) {
-  const kv::quota_use use = quota_use_of(s).without_history();
+std::string quota_excess::message(kv::keyspace_id of) const {
   const char* const limit = of ? "the keyspace's quota" : "storage.quota_bytes";
   const char* const raise = of ? "have it raised with 'quorumd keyspace update NAME --quota …'"
                                : "raise it with 'quorumd settings storage.quota_bytes=…'";
   if (use.is_full())
-    return "the store holds " + std::to_string(use.stored_bytes) + " bytes of the " + std::to_string(use.quota_bytes) +
-           " that " + limit + " allows; delete keys, or " + raise;
-  if (use.quota_bytes == 0 || request_bytes <= use.quota_bytes) return {};
-  return "the request alone has more than the " + std::to_string(use.quota_bytes) + " bytes that " + limit +
-         " allows; " + raise;
+    return std::format("the store holds {} bytes of the {} that {} allows; delete keys, or {}", use.stored_bytes,
+                       use.quota_bytes, limit, raise);
+  return std::format("the request alone has more than the {} bytes that {} allows; {}", use.quota_bytes, limit, raise);
 }
 
-std::string copy_objection(const kv::store& s, const write_request& r, std::uint64_t free_bytes,
-                           std::uint64_t pending_bytes) {
-  if (r.level != kv::link_level) return {};
+std::optional<quota_excess> quota_objection(const kv::store& s, std::uint64_t request_bytes) {
+  const kv::quota_use use = quota_use_of(s).without_history();
+  if (use.is_full() || (use.quota_bytes != 0 && request_bytes > use.quota_bytes)) return quota_excess{use};
+  return std::nullopt;
+}
+
+std::optional<kv::copy_refusal> copy_objection(const kv::store& s, const write_request& r, std::uint64_t free_bytes,
+                                               std::uint64_t pending_bytes) {
+  if (r.level != kv::link_level) return std::nullopt;
   const auto c = kv::decode_command(r.command.payload());
-  return c ? kv::copy_limits(s, free_bytes, pending_bytes).objection_to(c->what) : "";
+  return c ? kv::copy_limits(s, free_bytes, pending_bytes).objection_to(c->what) : std::nullopt;
 }
 
 bool adds_account(const kv::command& c) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/kv/copy_limits.hpp"
 #include "daemon/kv/quota.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/node/common/members/node_observer.hpp"
@@ -7,17 +8,23 @@
 #include "daemon/node/state/applier.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace quorumd::node {
 
 [[nodiscard]] kv::quota_use quota_use_of(const kv::store& s);
-/// Why the store takes no request of that size; empty if it does. A store that its keys fill takes none, and any other
-/// store takes all that are smaller than the whole quota. So puts are refused exactly while the alarm stands.
-[[nodiscard]] std::string quota_objection(const kv::store& s, std::uint64_t request_bytes, kv::keyspace_id of = {});
-/// Why a link's write is refused; empty for all other writes. See kv::copy_limits.
-[[nodiscard]] std::string copy_objection(const kv::store& s, const write_request& r, std::uint64_t free_bytes,
-                                         std::uint64_t pending_bytes);
+struct quota_excess {
+  kv::quota_use use; ///< unless it is full, the request alone exceeds the quota
+
+  [[nodiscard]] std::string message(kv::keyspace_id of) const;
+};
+/// Nothing if the store takes a request of that size. A store that its keys fill takes none, and any other store takes
+/// all that are smaller than the whole quota. So puts are refused exactly while the alarm stands.
+[[nodiscard]] std::optional<quota_excess> quota_objection(const kv::store& s, std::uint64_t request_bytes);
+/// Nothing for all writes but those of links. See kv::copy_limits.
+[[nodiscard]] std::optional<kv::copy_refusal> copy_objection(const kv::store& s, const write_request& r,
+                                                             std::uint64_t free_bytes, std::uint64_t pending_bytes);
 /// Whether the command adds a user, a role, a grant or a permission.
 [[nodiscard]] bool adds_account(const kv::command& c);
 /// Whether the write does so, and full memory refuses it. The first MiB in the root keyspace is exempt, because an

@@ -67,7 +67,7 @@ TEST_CASE("each copy leaves half of the free memory, and all copies leave a tent
       const std::string key = prefix + std::to_string(keys);
       kv::txn t;
       t.success = {{kv::put{.key = key, .value = value}}, {kv::put{.key = mark_key}}};
-      if (!kv::copy_limits(s, capacity - s.stored_bytes()).objection_to(t).empty()) return keys;
+      if (kv::copy_limits(s, capacity - s.stored_bytes()).objection_to(t)) return keys;
       REQUIRE(s.apply(s.applied().next(), t).has_value());
     }
   };
@@ -89,7 +89,7 @@ TEST_CASE("no transaction takes a copy beyond its limit") {
   for (int n = 0; n != 5000; ++n) {
     kv::txn t{.compares = {{.key = "c/a"}}, .success = random_changes(random, 2), .failure = random_changes(random, 2)};
     for (auto* const list : {&t.success, &t.failure}) list->push_back({kv::put{.key = "quorumd-link/mark/c/"}});
-    if (kv::copy_limits(s, UINT64_MAX).objection_to(t).empty()) (void)s.apply(s.applied().next(), t);
+    if (!kv::copy_limits(s, UINT64_MAX).objection_to(t)) (void)s.apply(s.applied().next(), t);
     largest = std::max(largest, s.copies()->bytes_of("c/"));
   }
   CHECK(largest <= 1500);
@@ -104,7 +104,7 @@ TEST_CASE("a member does not spend its last tenth on the keys that another membe
   REQUIRE(s.apply(log_index(2), t).has_value());
   const auto admits = [&](std::uint64_t charged) {
     const kv::writer_quota quota{10'000, 4500, [charged](const kv::put&) { return charged; }};
-    return kv::copy_limits(s, UINT64_MAX, 0, quota).objection_to(t).empty();
+    return !kv::copy_limits(s, UINT64_MAX, 0, quota).objection_to(t);
   };
   CHECK(admits(0));
   CHECK_FALSE(admits(5000));

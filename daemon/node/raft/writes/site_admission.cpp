@@ -41,8 +41,7 @@ site_admission::refusal site_admission::admit(const kv::store& s, const write_re
     const growth* const ahead = find(r.keyspace, prefix);
     if (!now.is_current || (ahead != nullptr && !limits.has_capacity(prefix, ahead->bytes + bytes)))
       return {request_errc::overloaded, "earlier writes may fill the site's copy; nothing was changed, try again"};
-    if (std::string why = limits.objection_to_site(prefix, c->what); !why.empty())
-      return {request_errc::no_space, std::move(why)};
+    if (const auto no = limits.objection_to_site(prefix, c->what)) return {request_errc::no_space, no->message()};
     added.emplace_back(prefix, bytes);
   }
   for (const auto& [prefix, bytes] : added) {

@@ -218,13 +218,15 @@ void write_path::refuse_growth() {
     const applier* const state = stores_.find(r.keyspace);
     if (state == nullptr) return false;
     if (!r.grows && !(lacks_memory && adds_dispensable_account(state->store(), r))) return false;
-    std::string why = full.empty() ? quota_objection(state->store(), payload_bytes(r), r.keyspace) : full;
-    if (why.empty()) why = copy_objection(state->store(), r, free_bytes, pending_bytes);
-    site_admission::refusal no;
-    if (why.empty())
-      no = sites_.admit(state->store(), r, {free_bytes, pending_bytes, has_earlier_terms(*state)});
+    site_admission::refusal no{request_errc::no_space};
+    if (!full.empty())
+      no.text = full;
+    else if (const auto excess = quota_objection(state->store(), payload_bytes(r)))
+      no.text = excess->message(r.keyspace);
+    else if (const auto of_copy = copy_objection(state->store(), r, free_bytes, pending_bytes))
+      no.text = of_copy->message();
     else
-      no = {request_errc::no_space, std::move(why)};
+      no = sites_.admit(state->store(), r, {free_bytes, pending_bytes, has_earlier_terms(*state)});
     if (no.code == request_errc::none)
       pending_bytes += payload_bytes(r);
     else

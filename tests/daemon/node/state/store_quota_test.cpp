@@ -30,10 +30,10 @@ struct quota_rig : state_world {
 
 TEST_CASE("store quota: without one everything fits; with one, what exceeds it does not") {
   quota_rig r;
-  CHECK(quota_objection(r.state.store(), std::uint64_t{1} << 40).empty());
+  CHECK_FALSE(quota_objection(r.state.store(), std::uint64_t{1} << 40));
   r.set();
-  CHECK(quota_objection(r.state.store(), quota_rig::limit / 2).empty());
-  CHECK(quota_objection(r.state.store(), quota_rig::limit + 1).contains("storage.quota_bytes"));
+  CHECK_FALSE(quota_objection(r.state.store(), quota_rig::limit / 2));
+  CHECK(quota_objection(r.state.store(), quota_rig::limit + 1).value().message({}).contains("storage.quota_bytes"));
 }
 
 // Frequent changes around the limit must not fill the log of events.
@@ -59,7 +59,7 @@ TEST_CASE("store quota: history delays a put, but refuses none and raises no ala
       r.apply(kv::put{.key = std::to_string(i), .value = std::string(quota_rig::limit / 100, 'v')});
   r.quota.maintain();
   CHECK(must_wait_for_quota(r.state.store(), 0));
-  CHECK(quota_objection(r.state.store(), 1).empty());
+  CHECK_FALSE(quota_objection(r.state.store(), 1));
   CHECK_FALSE(r.quota.is_full());
   CHECK_FALSE(r.quota.is_nearly_used());
 }
