@@ -3,7 +3,7 @@
 FROM debian:bookworm-slim AS toolchain
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-      clang-22 lld-22 ninja-build libboost1.81-dev libboost-json1.81-dev libboost-program-options1.81-dev libboost-url1.81-dev \
+      clang-22 lld lld-22 ninja-build libboost1.81-dev libboost-json1.81-dev libboost-program-options1.81-dev libboost-url1.81-dev \
       capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libabsl-dev libxxhash-dev libzstd-dev liblz4-dev libssl-dev libsodium-dev \
       libprotobuf-dev protobuf-compiler libgoogle-perftools-dev libcrypt-dev libnghttp2-dev zlib1g-dev libminizip-dev libexpat1-dev pkgconf \
       libclang-rt-22-dev llvm-22 python3 doctest-dev libflatbuffers-dev flatbuffers-compiler \
