@@ -122,7 +122,7 @@ class Round:
         situation.calm_since = situation.clock.seconds
         self._join()
         if self._standby:
-            self._guarded(functools.partial(self._standby.finish, faults))
+            self._guarded(self._standby.finish)
         self._check_service(roots, ledgers)
 
         if self._draws.maybe(0.3):

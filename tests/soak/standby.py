@@ -12,7 +12,6 @@ import judges
 from client import PASSWORD, Client
 from cluster import QUORUMD, Cluster
 from etcd_api import Channel
-from faults import Faults
 from limits import MIB
 from members import DIES_WITH_PARENT
 from monitor import peak_bytes
@@ -80,16 +79,16 @@ class Standby:
             self._cluster.start(0)
         self._supervise()
 
-    def finish(self, faults: Faults) -> None:
+    def finish(self) -> None:
         """The load has ended."""
         if may_administer(self._root):
             shrink_accounts(self._root)
         self._compare()
         if may_administer(self._root):
-            self._promote(faults)
+            self._promote()
             self._command(self._away, "put", "moved", "there")
             self._compare()
-            self._promote(faults)
+            self._promote()
             if not self._root.ask("KV/Range", key=b"moved").kvs:
                 self._situation.report("a write is lost on the way back from a standby")
         self.close()
@@ -153,14 +152,9 @@ class Standby:
         while not self._root.insist("a comparison with a standby", attempt, (Kind.COMPACTED,)):
             self._situation.sleep(0.1)
 
-    def _promote(self, faults: Faults) -> None:
+    def _promote(self) -> None:
         self._situation.note(f"promotes the standby at {self._target[1]}")
         done = self._command(self._target, "standby", "promote")
-        if faults.away is not None and f"n{faults.away + 1} was not met yet" in done.stderr:  # the manual names this case
-            faults.come_back()
-            faults.await_service()
-            self._await(0)
-            done = self._command(self._target, "standby", "promote")
         if done.returncode != 0:
             raise self._situation.abandon(f"a promotion fails: {done.stderr.strip()[:200]}", self._said())
         self._situation.tally["promotions of a standby"] += 1
