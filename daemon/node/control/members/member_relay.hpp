@@ -26,7 +26,7 @@ class member_relay {
       , next_id_(first_id) {}
 
   /// Asks a connected member. The answer comes from that member, when its stream
-  /// breaks, or at the deadline. Earlier versions refuse all but changes of the members as `invalid`.
+  /// breaks, or at the deadline.
   void ask(node_id member, const relayed_request& r, coro::time_point now, coro::time_point deadline,
            relayed_receiver done);
   void answered(node_id from, const wire::relay_reply& m);
