@@ -476,3 +476,5 @@ decoded<std::variant<hello, goodbye>> decode_greeting(std::span<const std::byte>
 }
 
 } // namespace quorumd::wire
+
+template class quorumd::out_of_line<quorumd::wire::peer_variant>;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/types/out_of_line.hpp"
 #include "consensus/raft/message.hpp"
 #include "consensus/types/chunk.hpp"
 #include "consensus/types/configuration.hpp"
@@ -190,9 +191,10 @@ struct hotstuff_message {
   traffic priority = traffic::log; ///< only the sender knows it
 };
 
-using peer_message = std::variant<raft_message, forward_request, forward_reply, snapshot_chunk, snapshot_credit,
+using peer_variant = std::variant<raft_message, forward_request, forward_reply, snapshot_chunk, snapshot_credit,
                                   status_query, status_answer, relay_request, relay_reply, snapshot_order,
                                   snapshot_report, entry_query, entry_answer, snapshot_known, hotstuff_message>;
+using peer_message = out_of_line<peer_variant>;
 
 [[nodiscard]] inline group_id group_of(const peer_message& message) {
   const auto of = [](const auto& m) {
@@ -207,3 +209,5 @@ using peer_message = std::variant<raft_message, forward_request, forward_reply, 
 }
 
 } // namespace quorumd::wire
+
+extern template class quorumd::out_of_line<quorumd::wire::peer_variant>;

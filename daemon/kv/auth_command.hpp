@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/types/out_of_line.hpp"
 #include "consensus/types/ids.hpp"
 
 #include <cstddef>
@@ -87,10 +88,12 @@ struct note_tokens {
   std::vector<std::string_view> tokens; ///< digests
 };
 
+using auth_variant = std::variant<enable_auth, disable_auth, add_user, delete_user, set_password, grant_role, revoke_role, add_role,
+               delete_role, grant_permission, revoke_permission, log_in, note_tokens>;
+
 /// A change of the users, roles, permissions or tokens.
 struct auth_command {
-  std::variant<enable_auth, disable_auth, add_user, delete_user, set_password, grant_role, revoke_role, add_role,
-               delete_role, grant_permission, revoke_permission, log_in, note_tokens>
+  out_of_line<auth_variant>
       what;
 };
 
@@ -124,3 +127,5 @@ struct caller {
 inline constexpr caller the_member_itself{.how = caller::kind::member, .name = {}};
 
 } // namespace quorumd::kv
+
+extern template class quorumd::out_of_line<quorumd::kv::auth_variant>;

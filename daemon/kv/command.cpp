@@ -70,3 +70,7 @@ std::string prefix_end(std::string_view prefix) {
 }
 
 } // namespace quorumd::kv
+
+template class quorumd::out_of_line<quorumd::kv::command_variant>;
+template class quorumd::out_of_line<quorumd::kv::auth_variant>;
+template class quorumd::out_of_line<quorumd::kv::step_variant>;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/types/out_of_line.hpp"
 #include "consensus/types/copy_prefix.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/auth_command.hpp"
@@ -257,10 +258,11 @@ struct lease_question {
   std::string_view after{}; ///< `time`: return only keys after this one
 };
 
-/// Everything that is replicated, and the questions, which only travel like commands.
-using command = std::variant<put, delete_range, txn, compact, configure, open_session, close_session, pass_time,
+using command_variant = std::variant<put, delete_range, txn, compact, configure, open_session, close_session, pass_time,
                              raise_level, grant_lease, revoke_lease, expire_lease, checkpoint_leases, lease_question,
                              auth_command, auth_question, standby_step, standby_question>;
+/// Everything that is replicated, and the questions, which only travel like commands.
+using command = out_of_line<command_variant>;
 /// Whether only a member may propose the command, never a client.
 [[nodiscard]] bool is_members_own(const command& c);
 
@@ -314,3 +316,5 @@ struct logged_command {
 [[nodiscard]] std::string prefix_end(std::string_view prefix);
 
 } // namespace quorumd::kv
+
+extern template class quorumd::out_of_line<quorumd::kv::command_variant>;

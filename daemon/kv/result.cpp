@@ -135,3 +135,5 @@ void throw_exception_from_error(const error& e, const boost::source_location&) {
 }
 
 } // namespace quorumd::kv
+
+template class quorumd::out_of_line<quorumd::kv::reply_variant>;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/types/out_of_line.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/auth_command.hpp"
 
@@ -129,10 +130,12 @@ struct request {
 
 } // namespace steps
 
+using step_variant = std::variant<steps::note, steps::begin_copy, steps::copy_keys, steps::replay, steps::stage, steps::commit,
+               steps::compact, steps::set_leases, steps::set_accounts, steps::fence, steps::open, steps::request>;
+
 /// A change of a standby. It takes effect wholly or not at all.
 struct standby_step {
-  std::variant<steps::note, steps::begin_copy, steps::copy_keys, steps::replay, steps::stage, steps::commit,
-               steps::compact, steps::set_leases, steps::set_accounts, steps::fence, steps::open, steps::request>
+  out_of_line<step_variant>
       what;
   /// It applies only at this standby_head::sequence. So it takes effect once, even if it is repeated or two replicators
   /// run.
@@ -163,3 +166,5 @@ struct standby_answer {
 };
 
 } // namespace quorumd::kv
+
+extern template class quorumd::out_of_line<quorumd::kv::step_variant>;

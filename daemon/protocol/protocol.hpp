@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/types/out_of_line.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/key_event.hpp"
@@ -233,11 +234,12 @@ struct request_limits {
   std::chrono::milliseconds leader_wait{0};
 };
 
-using request_body =
-    std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request,
+using request_variant = std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request,
                  profile_request, members_request, member_change, leader_transfer, join_request, snapshot_request,
                  watch_request, password_request, watchers_request, invitation_request, member_question, links_request,
                  charter_request, keyspace_request, site_report, log_request, clients_request, receipt_request>;
+using request_body =
+    out_of_line<request_variant>;
 
 struct client_request {
   std::uint64_t id = 0;
@@ -380,10 +382,11 @@ struct client_error {
   error_detail detail = error_detail::none;
 };
 
-using reply_body =
-    std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
+using reply_variant = std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
                  profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply,
                  links_reply, charter_reply, keyspaces_reply, log_reply, clients_reply, receipt_reply>;
+using reply_body =
+    out_of_line<reply_variant>;
 
 struct client_reply {
   std::uint64_t id = 0;
@@ -446,3 +449,6 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w);
 [[nodiscard]] decoded<client_reply> decode_reply(std::span<const std::byte> frame);
 
 } // namespace quorumd::client
+
+extern template class quorumd::out_of_line<quorumd::client::request_variant>;
+extern template class quorumd::out_of_line<quorumd::client::reply_variant>;

@@ -244,3 +244,5 @@ decoded<client_reply> decode_reply(std::span<const std::byte> frame) {
 }
 
 } // namespace quorumd::client
+
+template class quorumd::out_of_line<quorumd::client::reply_variant>;

@@ -181,3 +181,5 @@ std::optional<std::uint64_t> request_id_at_front(std::span<const std::byte> fron
 }
 
 } // namespace quorumd::client
+
+template class quorumd::out_of_line<quorumd::client::request_variant>;
