@@ -26,6 +26,8 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     -Wno-missing-field-initializers -Wno-shadow -Wno-subobject-linkage -Wno-non-virtual-dtor)
   # The optimizer reports these in correct code of libraries: Asio's recycled frames, and std::optional and std::variant.
   target_compile_options(quorumd_flags INTERFACE -Wno-mismatched-new-delete -Wno-maybe-uninitialized)
+  # The compiler collects its garbage less often. It then needs up to 2 GiB for a bundle (jobs_max in cmake/dev/build.sh).
+  target_compile_options(quorumd_flags INTERFACE --param=ggc-min-heapsize=1000000 -pipe)
   # Boost::json defines these, and GCC refuses a precompiled header that was made without them.
   target_compile_definitions(quorumd_flags INTERFACE BOOST_CONTAINER_DYN_LINK BOOST_CONTAINER_NO_LIB)
 endif()
@@ -86,96 +88,102 @@ if(QUORUMD_QUICK AND QUORUMD_SANITIZE)
   target_compile_options(quorumd_flags INTERFACE -O0) # less inlining saves little in sanitized code
 endif()
 
-# Compilers spend most of their time on headers and templates. So common headers are precompiled, and several sources
-# are compiled together. Therefore names in anonymous namespaces must be unique within a library. ./dev's debug build
-# uses -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON, which finds missing includes.
+# Compilers spend most of their time on the templates that nearly every source instantiates, and GCC repeats that work
+# for each translation unit, even with a precompiled header. So the libraries of a bundle are one translation unit, and
+# the names in anonymous namespaces must be unique within a bundle. ./dev's debug build compiles each source alone
+# (-DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON), which finds missing includes.
 if(NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD ON)
 endif()
-if(NOT DEFINED CMAKE_UNITY_BUILD_BATCH_SIZE)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 28)
-endif()
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
-# These options follow quorumd_flags, and so override them.
-add_library(quorumd_unoptimized INTERFACE)
-target_compile_options(quorumd_unoptimized INTERFACE -O0)
-add_library(quorumd_lightly_optimized INTERFACE)
-if(QUORUMD_COLD)
-  target_compile_options(quorumd_lightly_optimized INTERFACE ${light_optimization})
-endif()
+# quorumd_bundle(NAME LEVEL LIBRARY ...). The level is `hot` for the path of requests and for work on each key, and
+# otherwise `warm`.
+macro(quorumd_bundle name level)
+  set(level_of_${name} ${level})
+  foreach(library ${ARGN})
+    set(bundle_of_${library} ${name})
+  endforeach()
+endmacro()
+include(${CMAKE_CURRENT_LIST_DIR}/bundles.cmake)
 
-# quorumd_precompile(TARGET [UNOPTIMIZED]): lets the target share precompiled headers. Call it after the target is
-# linked with quorumd_flags. A header serves one level of optimization, and the folder decides what it contains.
-function(quorumd_precompile target)
-  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  set(header precompiled)
-  if(folder MATCHES "^(daemon/(node|api|cli|server)|tests/(sim|daemon/(node|api|cli|server)))(/|$)")
-    set(header precompiled_daemon)
+# The levels of optimization. Their options follow quorumd_flags, and so override them. GCC generates code three times as
+# fast with -Og as with -O2, and no faster with -O0. The exception is the code of test cases, which is `cold`.
+add_library(quorumd_hot INTERFACE)
+add_library(quorumd_warm INTERFACE)
+target_compile_options(quorumd_warm INTERFACE $<$<BOOL:${QUORUMD_COLD}>:-Og>)
+add_library(quorumd_cold INTERFACE)
+target_compile_options(quorumd_cold INTERFACE -O0 $<$<CXX_COMPILER_ID:GNU>:-ffold-simple-inlines>)
+
+# A precompiled header serves one level of optimization.
+foreach(level hot warm cold)
+  add_library(quorumd_precompiled_${level} OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/cmake/precompiled.cpp)
+  target_link_libraries(quorumd_precompiled_${level} PRIVATE quorumd_flags quorumd_${level})
+  target_precompile_headers(quorumd_precompiled_${level} PRIVATE ${PROJECT_SOURCE_DIR}/cmake/precompiled.hpp)
+endforeach()
+
+# quorumd_optimize(TARGET hot|warm|cold): gives the target that level and its precompiled header. Call it after the
+# target is linked with quorumd_flags.
+function(quorumd_optimize target level)
+  if(level STREQUAL "warm" AND NOT QUORUMD_COLD)
+    set(level hot)
   endif()
-  set(level)
-  if("UNOPTIMIZED" IN_LIST ARGN)
-    set(level _unoptimized)
-  elseif(QUORUMD_COLD AND folder MATCHES "^tests/" AND NOT folder MATCHES "^tests/bench")
-    set(level _lightly_optimized)
-  endif()
-  if(level)
-    target_link_libraries(${target} PRIVATE quorumd${level})
-  endif()
+  target_link_libraries(${target} PRIVATE quorumd_${level})
   if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
-    target_precompile_headers(${target} REUSE_FROM quorumd_${header}${level})
+    target_precompile_headers(${target} REUSE_FROM quorumd_precompiled_${level})
   endif()
 endfunction()
 
-foreach(header precompiled precompiled_daemon)
-  foreach(level "" _unoptimized _lightly_optimized)
-    set(shared quorumd_${header}${level})
-    add_library(${shared} OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/cmake/precompiled.cpp)
-    target_link_libraries(${shared} PRIVATE quorumd_flags)
-    target_precompile_headers(${shared} PRIVATE ${PROJECT_SOURCE_DIR}/cmake/${header}.hpp)
-    if(level)
-      target_link_libraries(${shared} PRIVATE quorumd${level})
+# Declares the target of a bundle.
+function(add_bundle bundle)
+  set(target quorumd_${bundle}_bundle)
+  set(level ${level_of_${bundle}})
+  add_library(${target} STATIC)
+  target_link_libraries(${target} PRIVATE quorumd_flags)
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if(NOT folder MATCHES "^tests(/|$)")
+    if(QUORUMD_SANITIZE AND NOT QUORUMD_FUZZ)
+      string(REPLACE warm cold level ${level})
     endif()
-  endforeach()
-endforeach()
-
-# Programs spend little time in these libraries, and optimizing takes two thirds of a compiler's time.
-set(unoptimized_libraries cluster_harness every_call node_rig samples)
-if(QUORUMD_SANITIZE AND NOT QUORUMD_FUZZ)
-  list(APPEND unoptimized_libraries archive cli config etcd_files guard health mirror server takeover telemetry undo node_control)
-elseif(QUORUMD_COLD)
-  list(APPEND unoptimized_libraries cli config guard health profile server takeover telemetry)
-endif()
+    if(QUORUMD_COUNT) # for the guided search (tests/sim/coverage.cpp)
+      target_compile_options(${target} PRIVATE -fsanitize-coverage=inline-8bit-counters)
+    endif()
+    set_property(GLOBAL APPEND PROPERTY ${level}_objects $<TARGET_OBJECTS:${target}>)
+  endif()
+  quorumd_optimize(${target} ${level})
+endfunction()
 
 # quorumd_library(NAME SOURCES a.cpp ... USES lib ...): declares the library quorumd_NAME. A module may include only the
-# folders of the libraries in USES (tests/tidy checks this). With HOT REGEX, the matching sources of a cold library are
-# still optimized.
+# folders of the libraries in USES (tests/tidy checks this). With HOT REGEX, the matching sources belong to the bundle of
+# NAME_hot.
 function(quorumd_library name)
   cmake_parse_arguments(arg "" "HOT" "SOURCES;USES" ${ARGN})
-  if(arg_HOT AND QUORUMD_COLD)
+  add_library(quorumd_${name} INTERFACE)
+  target_link_libraries(quorumd_${name} INTERFACE quorumd_flags ${arg_USES})
+  if(arg_HOT)
     set(hot ${arg_SOURCES})
     list(FILTER hot INCLUDE REGEX ${arg_HOT})
     list(REMOVE_ITEM arg_SOURCES ${hot})
     quorumd_library(${name}_hot SOURCES ${hot} USES ${arg_USES})
-    list(PREPEND arg_SOURCES $<TARGET_OBJECTS:quorumd_${name}_hot>)
+    target_link_libraries(quorumd_${name} INTERFACE quorumd_${name}_hot)
   endif()
-  if(arg_SOURCES)
-    add_library(quorumd_${name} STATIC ${arg_SOURCES})
-    target_link_libraries(quorumd_${name} PUBLIC quorumd_flags ${arg_USES})
-    if(name IN_LIST unoptimized_libraries)
-      quorumd_precompile(quorumd_${name} UNOPTIMIZED)
-    else()
-      quorumd_precompile(quorumd_${name})
-      set_property(GLOBAL APPEND PROPERTY optimized_objects $<TARGET_OBJECTS:quorumd_${name}>)
-    endif()
-    # For the guided search, every library of the product counts its branches (tests/sim/coverage.cpp).
-    file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-    if(QUORUMD_COUNT AND NOT folder MATCHES "^tests(/|$)")
-      target_compile_options(quorumd_${name} PRIVATE -fsanitize-coverage=inline-8bit-counters)
-    endif()
-  else()
-    add_library(quorumd_${name} INTERFACE)
-    target_link_libraries(quorumd_${name} INTERFACE quorumd_flags ${arg_USES})
+  if(NOT arg_SOURCES)
+    return()
   endif()
+  set(bundle ${bundle_of_${name}})
+  if(NOT bundle)
+    message(FATAL_ERROR "The library ${name} is in no bundle. Add it to cmake/bundles.cmake.")
+  elseif(NOT TARGET quorumd_${bundle}_bundle)
+    add_bundle(${bundle})
+  endif()
+  target_sources(quorumd_${bundle}_bundle PRIVATE ${arg_SOURCES})
+  target_link_libraries(quorumd_${bundle}_bundle PRIVATE ${arg_USES})
+  target_link_libraries(quorumd_${name} INTERFACE quorumd_${bundle}_bundle)
+endfunction()
+
+# quorumd_links(NAME lib ...): the library's sources need these libraries, and its headers do not.
+function(quorumd_links name)
+  target_link_libraries(quorumd_${bundle_of_${name}}_bundle PRIVATE ${ARGN})
 endfunction()
 
 if(PROJECT_IS_TOP_LEVEL)
@@ -208,12 +216,12 @@ function(quorumd_test name)
   list(TRANSFORM arg_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]" OUTPUT_VARIABLE paths)
   list(JOIN paths "\t" paths)
   file(APPEND ${PROJECT_BINARY_DIR}/test_programs.tsv "test_${target}\t${name}/\t${paths}\n")
-  set_target_properties(test_${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 8) # tests reuse short names
+  set_target_properties(test_${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 24) # a changed test compiles its batch
   target_link_libraries(test_${target} PRIVATE quorumd_test_main quorumd_flags ${arg_USES})
   if(arg_UNSANITIZED)
-    quorumd_precompile(test_${target})
+    quorumd_optimize(test_${target} warm)
   else()
-    quorumd_precompile(test_${target} UNOPTIMIZED) # optimizing a test's own code takes longer than it saves
+    quorumd_optimize(test_${target} cold) # optimizing a test's own code takes longer than it saves
   endif()
   if("long" IN_LIST arg_LABELS AND NOT "cluster" IN_LIST arg_LABELS)
     set_target_properties(test_${target} PROPERTIES EXCLUDE_FROM_ALL ON)

@@ -8,5 +8,5 @@ quorumd_library(config
           etcd_addresses.cpp etcd_security.cpp etcd_translation.cpp etcd_words.cpp host_limits.cpp
   HOT utf8.cpp
   USES quorumd_types quorumd_coro Boost::headers yaml-cpp)
-target_link_libraries(quorumd_config PRIVATE absl::strings absl::time)
+quorumd_links(config absl::strings absl::time)
 add_subdirectory(phrases)

@@ -24,9 +24,8 @@ add_subdirectory(cli)
 function(link_program target)
   if(QUORUMD_COLD)
     # The linker keeps the first copy of each inline function, which must be an optimized one.
-    get_property(objects GLOBAL PROPERTY optimized_objects)
-    list(FILTER objects EXCLUDE REGEX quorumd_library) # the program does not use it
-    target_link_libraries(${target} PRIVATE ${objects})
+    get_property(hot GLOBAL PROPERTY hot_objects)
+    target_link_libraries(${target} PRIVATE ${hot})
   endif()
   target_link_libraries(${target} PRIVATE quorumd_cli)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR QUORUMD_SANITIZE)
@@ -46,7 +45,9 @@ function(link_program target)
 endfunction()
 
 add_executable(quorumd main.cpp)
+target_link_libraries(quorumd PRIVATE quorumd_flags)
 link_program(quorumd)
+quorumd_optimize(quorumd warm)
 
 # The program of the Debian package and of the images: the same objects, with the system's OpenSSL, which apt updates.
 add_executable(quorumd_system_openssl EXCLUDE_FROM_ALL $<TARGET_OBJECTS:quorumd>)

@@ -4,7 +4,7 @@ find_package(doctest REQUIRED)
 add_library(quorumd_test_main OBJECT main.cpp)
 target_link_libraries(quorumd_test_main PRIVATE quorumd_flags PUBLIC quorumd_bug_names)
 target_compile_definitions(quorumd_test_main PUBLIC DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
-quorumd_precompile(quorumd_test_main UNOPTIMIZED)
+quorumd_optimize(quorumd_test_main cold)
 
 add_subdirectory(support)
 add_subdirectory(metrics)

@@ -8,7 +8,7 @@ quorumd_library(wire
           peer_encode.cpp peer_stream.cpp error_text.cpp transport.cpp transport_streams.cpp member_certificate.cpp
           absences.cpp greeting_decode.cpp send_window.cpp split.cpp
   USES quorumd_types quorumd_metrics quorumd_raft quorumd_coro)
-target_link_libraries(quorumd_wire PRIVATE quorumd_wire_schema PkgConfig::ZSTD absl::strings)
+quorumd_links(wire quorumd_wire_schema PkgConfig::ZSTD absl::strings)
 
 if(PROJECT_IS_TOP_LEVEL)
   add_subdirectory(http1)

@@ -7,4 +7,4 @@ quorumd_library(storage
           snapshot_file.cpp snapshot_blocks.cpp block_compression.cpp snapshot_directory.cpp backup_file.cpp data_directory.cpp inspect.cpp log_reader.cpp reserve.cpp
           space_budget.cpp new_file.cpp
   USES quorumd_types quorumd_metrics quorumd_raft quorumd_coro)
-target_link_libraries(quorumd_storage PRIVATE PkgConfig::ZSTD)
+quorumd_links(storage PkgConfig::ZSTD)

@@ -19,13 +19,13 @@ foreach(proto auth kv rpc lock election health stored standby receipt)
   list(APPEND protos ${generated})
 endforeach()
 add_library(quorumd_etcd_messages STATIC ${protos})
-set_target_properties(quorumd_etcd_messages PROPERTIES UNITY_BUILD OFF) # each has the same names
-target_compile_options(quorumd_etcd_messages PRIVATE -w)
+set_target_properties(quorumd_etcd_messages PROPERTIES UNITY_BUILD_UNIQUE_ID PROTO_FILE)
+target_compile_options(quorumd_etcd_messages PRIVATE -w "SHELL:-include ${PROJECT_SOURCE_DIR}/cmake/unique_proto_names.hpp")
 target_link_libraries(quorumd_etcd_messages PUBLIC quorumd_flags protobuf::libprotobuf)
 if(QUORUMD_SANITIZE)
-  target_link_libraries(quorumd_etcd_messages PRIVATE quorumd_unoptimized)
+  target_link_libraries(quorumd_etcd_messages PRIVATE quorumd_cold)
 else()
-  target_link_libraries(quorumd_etcd_messages PRIVATE quorumd_lightly_optimized) # frequent calls have their own codecs
+  target_link_libraries(quorumd_etcd_messages PRIVATE quorumd_warm) # frequent calls have their own codecs
 endif()
 target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/proto)
 
@@ -35,4 +35,4 @@ quorumd_library(api
   USES quorumd_health quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace quorumd_marks quorumd_ledger quorumd_tls quorumd_node_state
        quorumd_node_common quorumd_protocol quorumd_receipt)
-target_link_libraries(quorumd_api PRIVATE quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)
+quorumd_links(api quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)

@@ -11,16 +11,16 @@ quorumd_library(archive
           stores/s3_store.cpp
   USES quorumd_types quorumd_coro quorumd_storage quorumd_kv quorumd_kv_codec quorumd_wire quorumd_tls quorumd_protocol
        quorumd_client quorumd_config quorumd_node_common quorumd_node_state quorumd_node_keyspace absl::strings absl::time)
-target_link_libraries(quorumd_archive PRIVATE PkgConfig::PACKING)
+quorumd_links(archive PkgConfig::PACKING)
 
 # The client of S3.
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
-target_sources(quorumd_archive PRIVATE
+target_sources(quorumd_copies_bundle PRIVATE
   stores/aws_error.cpp stores/aws_settings.cpp stores/http_exchange.cpp stores/http_url.cpp stores/proxy_choice.cpp
   stores/proxy_network.cpp stores/retry_schedule.cpp stores/s3_client.cpp stores/s3_signature.cpp stores/store_clock.cpp
   stores/xml.cpp
   stores/credentials/credential_cache.cpp stores/credentials/credential_choice.cpp stores/credentials/credential_files.cpp
   stores/credentials/credential_formats.cpp stores/credentials/credential_process.cpp
   stores/credentials/open_credentials.cpp stores/credentials/role_endpoints.cpp)
-target_link_libraries(quorumd_archive PRIVATE Boost::json PkgConfig::EXPAT absl::cleanup)
+quorumd_links(archive Boost::json PkgConfig::EXPAT absl::cleanup)

@@ -12,8 +12,6 @@ add_custom_command(OUTPUT ${page_source} VERBATIM
   DEPENDS ${page_paths} console/embed.cmake)
 # A change of the page recompiles only this file.
 set_source_files_properties(${page_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-# Only this file needs etcd's messages.
-set_source_files_properties(keys/mirror_question.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # These sources work on each key, byte or request.
 set(hot "/(bench|import|export|csv_records|pair_doubts|pair_lines|json_dump|held_text|sorted_keys|kv_output|escapes|json_output|streams).cpp")
@@ -26,4 +24,4 @@ quorumd_library(cli
        quorumd_marks quorumd_telemetry quorumd_server quorumd_version Boost::json Boost::program_options
        absl::strings absl::time quorumd_node_state quorumd_protocol quorumd_ledger quorumd_archive
        quorumd_guard quorumd_receipt quorumd_standby quorumd_takeover quorumd_undo)
-target_link_libraries(quorumd_cli PRIVATE resolv quorumd_etcd_messages fmt::fmt-header-only)
+quorumd_links(cli resolv quorumd_etcd_messages fmt::fmt-header-only)

@@ -4,4 +4,4 @@ quorumd_library(health
   SOURCES alarms.cpp assessment.cpp board.cpp catalog.cpp cluster_notes.cpp group_progress.cpp hotstuff_conditions.cpp
           member_conditions.cpp raft_conditions.cpp route_notes.cpp rows.cpp standby_conditions.cpp
   USES quorumd_config quorumd_coro quorumd_kv quorumd_phrases quorumd_protocol quorumd_types)
-target_link_libraries(quorumd_health PRIVATE absl::strings absl::time)
+quorumd_links(health absl::strings absl::time)

@@ -8,4 +8,4 @@ quorumd_library(kv
           revision_times.cpp snapshot.cpp spared_versions.cpp split_answer.cpp standby_state.cpp standby_writer.cpp store.cpp store_range.cpp store_txn.cpp timelines.cpp token_table.cpp
           validate_command.cpp value_delta.cpp value_packer.cpp value_view.cpp version.cpp version_list.cpp watch_advance.cpp watch_catch_up.cpp watch_hub.cpp
   USES quorumd_types Boost::headers absl::btree absl::flat_hash_map absl::flat_hash_set)
-target_link_libraries(quorumd_kv PRIVATE PkgConfig::LZ4)
+quorumd_links(kv PkgConfig::LZ4)

@@ -15,11 +15,11 @@ namespace {
 constexpr std::size_t tidied_at_once = 256;
 constexpr std::size_t tidied_share = 8;
 
-constexpr std::uint64_t all_remains = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t no_checkpoint = std::numeric_limits<std::uint64_t>::max();
 
 std::uint64_t hash_of_lease(const lease_record& l) {
   return hash_of(std::array{l.id.value(), static_cast<std::uint64_t>(l.ttl_s), l.granted.value(),
-                            l.remaining_ms.value_or(all_remains)});
+                            l.remaining_ms.value_or(no_checkpoint)});
 }
 
 std::uint64_t ttl_ms(const lease_record& l) {

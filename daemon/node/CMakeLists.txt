@@ -1,5 +1,4 @@
 find_package(absl REQUIRED)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 14) # a change of one source compiles its whole batch
 
 # From the bottom to the top.
 add_subdirectory(common)

@@ -6,4 +6,4 @@ quorumd_library(protocol
           timing_report.cpp verification.cpp
   USES quorumd_kv quorumd_kv_codec quorumd_metrics quorumd_raft quorumd_types quorumd_wire)
 find_package(absl REQUIRED)
-target_link_libraries(quorumd_protocol PRIVATE quorumd_protocol_schema quorumd_kv_codec_schema absl::strings absl::time)
+quorumd_links(protocol quorumd_protocol_schema quorumd_kv_codec_schema absl::strings absl::time)

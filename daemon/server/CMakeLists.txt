@@ -6,6 +6,6 @@ quorumd_library(server SOURCES audit_log.cpp charter_file.cpp chartered_member.c
        quorumd_tls quorumd_config quorumd_node quorumd_node_hotstuff quorumd_api quorumd_link quorumd_marks
        quorumd_profile quorumd_telemetry quorumd_version quorumd_node_common quorumd_node_state
        quorumd_protocol quorumd_ledger)
-target_link_libraries(quorumd_server PRIVATE fmt::fmt-header-only)
+quorumd_links(server fmt::fmt-header-only)
 add_subdirectory(version)
 add_subdirectory(takeover)

@@ -2,7 +2,7 @@
 foreach(what failover_gap members_apart)
   add_executable(bench_${what} ${what}.cpp)
   target_link_libraries(bench_${what} PRIVATE quorumd_test_main quorumd_flags quorumd_cluster_harness)
-  quorumd_precompile(bench_${what})
+  quorumd_optimize(bench_${what} hot)
 endforeach()
 
 # tests/bench/write_costs preloads this library. It defines the allocator's functions itself, so it is not a

@@ -9,11 +9,9 @@ quorumd_test(coro/pool
   USES quorumd_metrics quorumd_coro LABELS pool TIMEOUT 60)
 # The same streams as with an untested Boost (coro/read_watch.hpp). The program has its own copy of the library.
 quorumd_test(coro/public_asio SOURCES stream_test.cpp read_watch_test.cpp USES quorumd_metrics TIMEOUT 60)
-get_target_property(coro_sources quorumd_coro SOURCES)
-list(TRANSFORM coro_sources PREPEND ${PROJECT_SOURCE_DIR}/coro/)
+file(GLOB coro_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/coro/*.cpp)
 target_sources(test_coro_public_asio PRIVATE ${coro_sources})
 target_include_directories(test_coro_public_asio SYSTEM PRIVATE ${Boost_INCLUDE_DIR})
 target_compile_definitions(test_coro_public_asio PRIVATE QUORUMD_PUBLIC_ASIO)
-set_target_properties(test_coro_public_asio PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 # Counts calls of malloc, which sanitizers replace.
 quorumd_test(coro/allocation SOURCES allocation_test.cpp USES quorumd_metrics quorumd_coro LABELS pool TIMEOUT 60 UNSANITIZED)

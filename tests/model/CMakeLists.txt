@@ -6,7 +6,6 @@ quorumd_library(model_trace SOURCES apart.cpp trace.cpp trace_runs.cpp words.cpp
 quorumd_library(model_explore
   SOURCES explore.cpp key.cpp local.cpp probe.cpp steps.cpp world.cpp
   USES quorumd_model_trace absl::flat_hash_map)
-set_target_properties(quorumd_model_explore PROPERTIES EXCLUDE_FROM_ALL ON)
 
 quorumd_test(model SOURCES spec_test.cpp trace_test.cpp USES quorumd_model_trace TIMEOUT 300)
 # Each run with a deliberate bug has a process of its own, and there are many. The exploration uses all the time that it

@@ -12,7 +12,7 @@ pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 quorumd_library(sim_etcd
   SOURCES etcd/api.cpp etcd/line.cpp etcd/grpc_line.cpp etcd/json_line.cpp
   USES quorumd_sim_world quorumd_types quorumd_coro quorumd_kv)
-target_link_libraries(quorumd_sim_etcd PRIVATE quorumd_etcd_messages PkgConfig::NGHTTP2)
+quorumd_links(sim_etcd quorumd_etcd_messages PkgConfig::NGHTTP2)
 
 # Clusters, their faults, and the checks of their protocols.
 quorumd_library(sim_nodes
@@ -42,7 +42,7 @@ quorumd_library(sim_usage
 quorumd_library(sim_standby
   SOURCES standby/command_process.cpp standby/move_operator.cpp standby/moving_client.cpp standby/tenant_move.cpp
   USES quorumd_sim_usage quorumd_standby)
-target_link_libraries(quorumd_sim_standby PRIVATE quorumd_etcd_messages)
+quorumd_links(sim_standby quorumd_etcd_messages)
 
 # Whole runs, and the searches among them.
 quorumd_library(sim_cluster
@@ -53,7 +53,7 @@ quorumd_library(sim_cluster
   USES quorumd_sim_clients quorumd_sim_usage quorumd_sim_standby quorumd_bug_names quorumd_cli quorumd_receipt)
 if(NOT QUORUMD_SANITIZE) # sanitizers must keep their own allocator
   find_library(TCMALLOC_DEBUG tcmalloc_minimal_debug REQUIRED)
-  target_compile_definitions(quorumd_sim_cluster PRIVATE QUORUMD_OTHER_ALLOCATOR="${TCMALLOC_DEBUG}")
+  target_compile_definitions(quorumd_sim_runs_bundle PRIVATE QUORUMD_OTHER_ALLOCATOR="${TCMALLOC_DEBUG}")
 endif()
 
 quorumd_test(sim
@@ -88,13 +88,13 @@ quorumd_test(sim_replay SOURCES replay_test.cpp guided_test.cpp USES quorumd_sim
 
 add_executable(quorumd_sim main.cpp)
 target_link_libraries(quorumd_sim PRIVATE quorumd_sim_cluster)
-quorumd_precompile(quorumd_sim)
+quorumd_optimize(quorumd_sim warm)
 
 # ./dev timing: figures and training for measured timeouts.
 if(NOT QUORUMD_SANITIZE)
   add_executable(quorumd_timing EXCLUDE_FROM_ALL timing/main.cpp timing/trace_replay.cpp timing/training.cpp timing/weather_trial.cpp)
   target_link_libraries(quorumd_timing PRIVATE quorumd_sim_cluster)
-  quorumd_precompile(quorumd_timing)
+  quorumd_optimize(quorumd_timing warm)
   add_dependencies(long_tests quorumd_timing)
   add_test(NAME sim/timing-calm COMMAND quorumd_timing calm 100)
   add_test(NAME sim/timing-bursts COMMAND quorumd_timing bursts)

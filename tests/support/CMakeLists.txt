@@ -9,7 +9,7 @@ quorumd_library(chartered_store SOURCES chartered_store.cpp USES quorumd_node_ho
 if(NOT QUORUMD_SANITIZE)
   add_executable(skip_sample skip_sample.cpp)
   target_link_libraries(skip_sample PRIVATE quorumd_test_main quorumd_flags)
-  quorumd_precompile(skip_sample UNOPTIMIZED)
+  quorumd_optimize(skip_sample cold)
   add_test(NAME tidy/skips COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/skips_test ${PROJECT_SOURCE_DIR} $<TARGET_FILE:skip_sample>)
   set_tests_properties(tidy/skips PROPERTIES TIMEOUT 120)
 endif()

@@ -6,4 +6,4 @@ quorumd_library(tls SOURCES authority.cpp chain_rules.cpp context.cpp ed25519.cp
   secure_stream.cpp server_name.cpp sha256.cpp signature.cpp system_authorities.cpp
   client_network.cpp culprits.cpp md5.cpp
   USES quorumd_types quorumd_metrics quorumd_coro quorumd_wire)
-target_link_libraries(quorumd_tls PRIVATE PkgConfig::OPENSSL)
+quorumd_links(tls PkgConfig::OPENSSL)

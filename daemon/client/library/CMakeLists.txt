@@ -4,13 +4,14 @@ include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 quorumd_library(library SOURCES engine.cpp key_calls.cpp lease_calls.cpp line.cpp watch_positions.cpp way.cpp
   USES quorumd_types quorumd_coro quorumd_kv quorumd_wire quorumd_tls quorumd_client quorumd_receipt)
-target_include_directories(quorumd_library PUBLIC include)
+target_include_directories(quorumd_library INTERFACE include)
+quorumd_links(library quorumd_library)
 
 add_library(quorumd_shared SHARED boost_json.cpp client.cpp)
 set_source_files_properties(boost_json.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 add_library(quorumd::client ALIAS quorumd_shared)
 target_link_libraries(quorumd_shared PRIVATE quorumd_library)
-quorumd_precompile(quorumd_shared)
+quorumd_optimize(quorumd_shared hot)
 target_compile_features(quorumd_shared INTERFACE cxx_std_17)
 target_include_directories(quorumd_shared INTERFACE
   $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)

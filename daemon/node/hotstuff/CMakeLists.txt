@@ -12,4 +12,4 @@ quorumd_library(node_hotstuff
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
-target_link_libraries(quorumd_node_hotstuff PRIVATE PkgConfig::SODIUM)
+quorumd_links(node_hotstuff PkgConfig::SODIUM)

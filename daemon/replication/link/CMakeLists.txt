@@ -5,4 +5,4 @@ quorumd_library(link
   USES quorumd_types quorumd_coro quorumd_kv quorumd_wire quorumd_client quorumd_replication quorumd_marks
        quorumd_protocol)
 find_package(absl REQUIRED)
-target_link_libraries(quorumd_link PRIVATE absl::strings)
+quorumd_links(link absl::strings)

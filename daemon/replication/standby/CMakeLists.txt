@@ -5,4 +5,4 @@ quorumd_library(standby
           replicator.cpp source_changes.cpp standby.cpp standby_client.cpp standby_keys.cpp verifier.cpp
   USES quorumd_types quorumd_coro quorumd_kv quorumd_client quorumd_protocol quorumd_replication quorumd_mirror
        quorumd_etcd_files quorumd_storage quorumd_phrases quorumd_health quorumd_wire)
-target_link_libraries(quorumd_standby PRIVATE quorumd_etcd_messages absl::flat_hash_map absl::flat_hash_set)
+quorumd_links(standby quorumd_etcd_messages absl::flat_hash_map absl::flat_hash_set)

@@ -19,5 +19,5 @@ add_custom_target(quorumd_built_with BYPRODUCTS ${libraries_file} VERBATIM
   COMMENT "")
 
 quorumd_library(version SOURCES ${version_file} ${libraries_file} libraries.cpp USES)
-target_link_libraries(quorumd_version PRIVATE PkgConfig::CRYPTO)
-add_dependencies(quorumd_version quorumd_commit quorumd_built_with)
+quorumd_links(version PkgConfig::CRYPTO)
+add_dependencies(quorumd_version_bundle quorumd_commit quorumd_built_with)

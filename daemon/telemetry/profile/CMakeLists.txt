@@ -9,5 +9,5 @@ else()
   quorumd_library(profile SOURCES free_memory.cpp gperf_profiler.cpp stack_trace.cpp
     USES quorumd_coro quorumd_client quorumd_wire quorumd_node_state quorumd_api PkgConfig::TCMALLOC
          PkgConfig::PROFILER)
-  target_compile_definitions(quorumd_profile PRIVATE QUORUMD_GPERFTOOLS=1)
+  target_compile_definitions(quorumd_server_bundle PRIVATE QUORUMD_GPERFTOOLS=1)
 endif()

@@ -25,7 +25,7 @@ add_executable(bench_rpc
   ${generated}/append.pb.cc ${generated}/append_generated.h)
 target_link_libraries(bench_rpc PRIVATE quorumd_flags quorumd_wire quorumd_bench_rpc_schema Boost::json absl::strings
   protobuf::libprotobuf PkgConfig::ZSTD PkgConfig::TCMALLOC)
-quorumd_precompile(bench_rpc)
+quorumd_optimize(bench_rpc hot)
 # usage.cpp counts these system calls.
 foreach(call send sendmsg recv recvmsg epoll_wait epoll_ctl timerfd_settime)
   target_link_options(bench_rpc PRIVATE -Wl,--wrap=${call})

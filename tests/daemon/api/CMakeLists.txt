@@ -7,7 +7,7 @@ find_package(PkgConfig REQUIRED)
 find_package(Protobuf REQUIRED)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 quorumd_library(grpc_client SOURCES etcd/grpc_client.cpp USES quorumd_api quorumd_client quorumd_wire quorumd_raw_client)
-target_link_libraries(quorumd_grpc_client PRIVATE quorumd_etcd_messages PkgConfig::NGHTTP2)
+quorumd_links(grpc_client quorumd_etcd_messages PkgConfig::NGHTTP2)
 quorumd_test(daemon/api/etcd SOURCES etcd/bounds_test.cpp etcd/downgrade_test.cpp etcd/fields_test.cpp etcd/grpc_test.cpp etcd/guests_test.cpp etcd/json_paths_test.cpp etcd/json_test.cpp etcd/lease_test.cpp etcd/many_streams_test.cpp etcd/messages_test.cpp etcd/open_calls_test.cpp etcd/multi_step_test.cpp
   etcd/requests_oracle.cpp etcd/requests_test.cpp etcd/rights_test.cpp native_rights_test.cpp
   etcd/transport_test.cpp etcd/txn_test.cpp etcd/watch_memory_test.cpp etcd/watch_parts_test.cpp etcd/watch_test.cpp etcd/lists_test.cpp etcd/paged_answer_test.cpp

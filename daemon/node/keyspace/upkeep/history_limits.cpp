@@ -10,8 +10,8 @@
 
 namespace quorumd::node {
 namespace {
-constexpr std::size_t freed_max = 512; // changes in one turn
-constexpr std::size_t slice = 16;      // changes between two looks at the clock: a value may be large
+constexpr std::size_t freed_max = 512;      // changes in one turn
+constexpr std::size_t compaction_step = 16; // changes between two looks at the clock: a value may be large
 constexpr auto urgent_freeing = std::chrono::milliseconds(2); // as long as a turn applies entries
 // In sixteenths of the quota and of the memory.
 constexpr std::uint64_t usual_grace_share = 12;
@@ -132,9 +132,9 @@ bool history_limits::free_some(coro::duration at_most) {
   if (!state_.store().compact_step(0)) return false;
   const bool is_urgent = memory_->heap().is_short();
   const coro::time_point until = loop_.now() + (is_urgent ? urgent_freeing : at_most);
-  for (std::size_t freed = 0; is_urgent || freed < freed_max; freed += slice) {
-    if (!state_.store().compact_step(slice)) return false;
-    loop_.worked(slice);
+  for (std::size_t freed = 0; is_urgent || freed < freed_max; freed += compaction_step) {
+    if (!state_.store().compact_step(compaction_step)) return false;
+    loop_.worked(compaction_step);
     if (loop_.now() >= until) break;
   }
   return true;
