@@ -2,11 +2,11 @@
 # source compiles its whole bundle.
 
 # The client library consists of these three.
-quorumd_bundle(base hot types coro raft hotstuff wire uri tls)
+quorumd_bundle(base hot types coro raft hotstuff wire tls)
 quorumd_bundle(store hot kv kv_codec protocol ledger receipt client)
 quorumd_bundle(library warm library)
 
-quorumd_bundle(storage hot storage http1 http2 config_hot)
+quorumd_bundle(storage hot storage uri http1 http2 config_hot)
 quorumd_bundle(state hot node_common node_state node_keyspace)
 quorumd_bundle(ordering hot node_group node_raft node_hotstuff)
 quorumd_bundle(api hot api)
