@@ -76,6 +76,7 @@ class Sample:
     leaders: frozenset[int] = frozenset()  # the last known one of each group
     term: int = 0  # the sum of all groups' terms
     resident: Mapping[int, int] = dataclasses.field(default_factory=dict)  # bytes of memory
+    descriptors: Mapping[int, int] = dataclasses.field(default_factory=dict)  # an upper bound of its connections
     written: int = 0  # an upper bound of the bytes that have ever entered a member's history
 
 
@@ -102,21 +103,24 @@ class Failure:
 RECOVERY_S = 2.0
 # The monitor may see a cause this much later than a client sees its effect.
 NOTICE_S = 1.0
-# Above this share of its memory limit, a member may give up answers.
+# Above this share of its memory limit, a member may give up answers and connections.
 SHORT_OF_MEMORY = 0.75
 
 
 def failure_verdict(failure: Failure, samples: Sequence[Sample], members: int, memory: int) -> str | None:
     """A request may fail for a fault of its own member, of a leader or of the quorum. Another follower is no excuse."""
-    asked = failure.member
+    asked, during = failure.member, between(samples, failure.began, failure.ended)
     if failure.kind is Kind.DISCONNECTED:
         # A client notices the end of an idle connection only with its next request.
         if any(asked in sample.down for sample in between(samples, failure.dialed, failure.ended)):
             return None
+        # See "When the heap is full" in docs/operating/memory.md. The member keeps memory free for its stores to grow.
+        if any(sample.descriptors.get(asked, 0) > limits.assured_connections(memory)
+               and sample.resident.get(asked, 0) + limits.capacity(memory) > SHORT_OF_MEMORY * memory for sample in during):
+            return None
         return "loses its connection to a member that runs"
 
     around = between(samples, failure.began - RECOVERY_S, failure.ended + NOTICE_S)
-    during = between(samples, failure.began, failure.ended)
     if any(asked in sample.down | sample.without_disk for sample in around):
         return None
     if failure.kind is Kind.ANSWER_LOST:

@@ -133,6 +133,11 @@ class Failures(unittest.TestCase):
     def test_a_busy_machine_excuses_only_slowness(self) -> None:
         self.assertEqual(self.excused(history((10, 15, {"idle": 0.01}))), {Kind.TIMEOUT, Kind.BEHIND})
 
+    def test_a_member_may_refuse_only_connections_beyond_those_that_its_memory_assures(self) -> None:
+        for descriptors, resident, excused in ((200, 80, {Kind.DISCONNECTED}), (100, 80, set()), (200, 40, set())):
+            crowd = {"descriptors": {1: descriptors}, "resident": {1: resident * MIB}}
+            self.assertEqual(self.excused(history((10, 15, crowd))), excused)
+
     def test_an_answer_may_be_lost_only_at_the_limits_of_the_manual(self) -> None:
         self.assertEqual(self.excused(history((12, 30, {"written": 17 * MIB}))), {Kind.ANSWER_LOST})
         self.assertEqual(self.excused(history((12, 13, {"resident": {1: 120 * MIB}}))), {Kind.ANSWER_LOST})

@@ -38,5 +38,10 @@ def watches_bytes(memory: int) -> int:
     return memory // 16
 
 
+def assured_connections(memory: int) -> int:
+    """A member keeps this many even if its heap is nearly full."""
+    return memory // MIB
+
+
 def connections(memory: int) -> int:
     return memory // (64 * KIB)

@@ -29,6 +29,12 @@ def figure(pid: int, file: str, name: str) -> int:
     return 0
 
 
+def descriptors(pid: int) -> int:
+    with contextlib.suppress(OSError):
+        return len(os.listdir(f"/proc/{pid}/fd"))
+    return 0
+
+
 def peak_bytes(pid: int) -> int:
     return figure(pid, "status", "VmHWM") << 10
 
@@ -100,6 +106,7 @@ class Monitor:
             without_disk=frozenset(self._members.frozen | self._members.crowded),
             leaders=frozenset(leader for _, leader in leaders), term=sum(term for term, _ in leaders),
             resident={life.member: figure(life.process.pid, "status", "VmRSS") << 10 for life in lives},
+            descriptors={life.member: descriptors(life.process.pid) for life in lives},
             written=written + self._situation.copied_bytes))
 
     def _ask_for_leaders(self, i: int) -> None:
