@@ -9,6 +9,8 @@
 #include <filesystem>
 #include <iterator>
 
+namespace admin_test {
+
 using namespace quorumd::testing;
 
 namespace {
@@ -108,3 +110,5 @@ TEST_CASE("an admin socket's file name that is too long is named") {
   REQUIRE(c.logged(0, "its file name is too long"));
   REQUIRE(c.logged(0, "listen.admin"));
 }
+
+} // namespace admin_test

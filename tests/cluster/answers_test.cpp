@@ -15,7 +15,7 @@
 #include <optional>
 
 // The answers of the command line, and their delays, if members are silent, cut off or late.
-namespace quorumd::testing {
+namespace quorumd::testing::answers_test {
 namespace {
 
 using std::chrono::steady_clock;
@@ -358,4 +358,4 @@ TEST_CASE("a request that is too large is told so, and the connection goes on") 
   CHECK(std::holds_alternative<kv::reply>(taken->body));
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::answers_test

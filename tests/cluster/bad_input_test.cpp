@@ -6,6 +6,8 @@
 #include <cstring>
 #include <random>
 
+namespace bad_input_test {
+
 using namespace quorumd::testing;
 
 namespace {
@@ -168,3 +170,5 @@ TEST_CASE("a message of the command line stays one line") {
   const std::string missing = c.run({"import", "no\nfile"}).errors;
   CHECK_MESSAGE(missing.starts_with("quorumd: no\\x0afile: "), missing);
 }
+
+} // namespace bad_input_test

@@ -5,6 +5,8 @@
 #include <cstdlib>
 #include <random>
 
+namespace chaos_test {
+
 using namespace quorumd::testing;
 
 namespace {
@@ -114,3 +116,5 @@ TEST_CASE("an import survives a series of different faults") {
   run.finish(words.size());
   c.check_all_hold(words);
 }
+
+} // namespace chaos_test

@@ -4,6 +4,8 @@
 
 #include <yaml-cpp/yaml.h>
 
+namespace cli_test {
+
 using namespace quorumd::testing;
 
 namespace {
@@ -157,3 +159,5 @@ TEST_CASE("alarm list says why puts are refused") {
   CHECK(c.anywhere({"alarm"}).code == 64);
   CHECK(c.anywhere({"alarm", "disarm"}).code == 64);
 }
+
+} // namespace cli_test

@@ -7,6 +7,8 @@
 #include <random>
 #include <thread>
 
+namespace clock_test {
+
 // Nodes with other clocks than the machine (shim/clock.cpp).
 using namespace quorumd::testing;
 using quorumd::wire::request_errc;
@@ -106,3 +108,5 @@ TEST_CASE("clocks: clocks that stand still") {
   for (std::size_t i = 0; i < c.size(); ++i) CHECK(c.clock(i).readings() > 0);
   c.check_all_hold(words);
 }
+
+} // namespace clock_test

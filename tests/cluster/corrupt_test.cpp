@@ -13,7 +13,7 @@
 #include <filesystem>
 
 // A member whose data differs from the others', although its files are valid.
-namespace quorumd::testing {
+namespace quorumd::testing::corrupt_test {
 namespace {
 
 const std::vector<std::string> often{"storage.snapshot_every_entries=200", "storage.trailing_entries=50",
@@ -206,4 +206,4 @@ TEST_CASE("where no majority agrees nobody serves until one does") {
   REQUIRE(row->corrupt.empty());
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::corrupt_test

@@ -8,7 +8,7 @@
 #include <vector>
 
 // Recovery after the loss of a majority, or of all members.
-namespace quorumd::testing {
+namespace quorumd::testing::disaster_test {
 namespace {
 
 bool holds(const std::string& pairs, const std::vector<word>& words) {
@@ -226,4 +226,4 @@ TEST_CASE("a watch notices that a restored cluster has replaced its own") {
       seconds(20)));
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::disaster_test

@@ -18,6 +18,8 @@
 #include <random>
 #include <thread>
 
+namespace disk_test {
+
 using namespace quorumd::testing;
 using quorumd::wire::request_errc;
 
@@ -519,3 +521,5 @@ TEST_CASE("an unreadable log is named") {
   REQUIRE((code == 71 || code == 74));
   REQUIRE(c.logged(0, segment));
 }
+
+} // namespace disk_test

@@ -6,7 +6,7 @@
 #include <vector>
 
 // Configuration files that changed after the data directories were created.
-namespace quorumd::testing {
+namespace quorumd::testing::edited_config_test {
 namespace {
 
 void write_config(cluster& c, std::size_t i, const std::vector<std::string>& member_lines) {
@@ -64,4 +64,4 @@ TEST_CASE("lowered limits do not apply to entries in the log") {
   c.check_all_hold({{"a", value}, {"b", value}, {"c", value}});
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::edited_config_test

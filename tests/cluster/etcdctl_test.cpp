@@ -8,7 +8,7 @@
 #include <vector>
 
 // Changes of members with etcd's command line. tests/clients/etcdctl_test.py has its other commands.
-namespace quorumd::testing {
+namespace quorumd::testing::etcdctl_test {
 namespace {
 
 constexpr const char* etcdctl_program = "/usr/bin/etcdctl";
@@ -88,4 +88,4 @@ TEST_CASE("etcdctl adds, promotes and removes members through any member") {
   CHECK(line_of(url(4)).ends_with(", false"));
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::etcdctl_test

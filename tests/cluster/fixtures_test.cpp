@@ -10,7 +10,7 @@
 #include <vector>
 
 // Data directories of earlier builds (fixtures/make). This build must open all of them.
-namespace quorumd::testing {
+namespace quorumd::testing::fixtures_test {
 namespace {
 
 /// The fixtures of single members or, according to their names, of clusters.
@@ -115,4 +115,4 @@ TEST_CASE("clusters of earlier builds have all that they acknowledged") {
   }
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::fixtures_test

@@ -4,6 +4,8 @@
 
 #include <filesystem>
 
+namespace identity_test {
+
 using namespace quorumd::testing;
 
 namespace {
@@ -201,3 +203,5 @@ TEST_CASE("a port in use is named") {
   }
   REQUIRE(c.at(0, {"put", "key", "value"}).code == 0);
 }
+
+} // namespace identity_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace kill_test {
+
 using namespace quorumd::testing;
 
 namespace {
@@ -141,3 +143,5 @@ TEST_CASE("a follower that was away long gets a snapshot") {
   c.start(away);
   c.check_all_hold(words);
 }
+
+} // namespace kill_test

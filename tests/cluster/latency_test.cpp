@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+namespace latency_test {
+
 using namespace quorumd::testing;
 
 namespace {
@@ -93,3 +95,5 @@ TEST_CASE("top prints a frame where there is no terminal") {
   CHECK(!r.output.contains('\033'));
   for (std::size_t i = 0; i < 3; ++i) CHECK(r.output.contains("\n" + c.node_name(i) + " "));
 }
+
+} // namespace latency_test

@@ -6,7 +6,7 @@
 #include <vector>
 
 // Leadership: priorities, transfers, and leases for reads.
-namespace quorumd::testing {
+namespace quorumd::testing::leadership_test {
 namespace {
 
 /// The number of values in a distribution of the node.
@@ -68,4 +68,4 @@ TEST_CASE("with a lease, a leader answers reads alone; after a freeze it has non
   for (std::size_t i = 0; i < 3; ++i) REQUIRE(c.at(i, {"get", "k", "--print-value-only"}).output == "new\n");
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::leadership_test

@@ -6,7 +6,7 @@
 #include <string>
 
 // Leases of the command line, while leaders are killed.
-namespace quorumd::testing {
+namespace quorumd::testing::lease_test {
 namespace {
 
 std::string line_of(const command_result& r) {
@@ -69,4 +69,4 @@ TEST_CASE("a lease that is kept alive survives leaders, and ends after its clien
   CHECK(c.anywhere({"lease", "list", "--keys"}).code == 64);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::lease_test

@@ -16,7 +16,7 @@
 #include <string>
 
 // The client library, through its public interface.
-namespace quorumd::testing {
+namespace quorumd::testing::library_test {
 namespace {
 
 template <class Call>
@@ -250,4 +250,4 @@ TEST_CASE("library: TLS and users") {
   CHECK(v1::client(o).acquire("name", seconds(5)).fence > 0);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::library_test

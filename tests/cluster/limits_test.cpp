@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+namespace limits_test {
+
 using namespace quorumd::testing;
 using quorumd::wire::request_errc;
 
@@ -309,3 +311,5 @@ TEST_CASE("the configuration limits watches of etcd's API and sets their progres
   create(large + "Yw==", "");
   REQUIRE(client.says("as much memory as this member gives them (limits.watches_bytes_max)", said));
 }
+
+} // namespace limits_test

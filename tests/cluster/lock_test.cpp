@@ -8,7 +8,7 @@
 #include <vector>
 
 // Locks and elections of the command line, while members and holders are killed.
-namespace quorumd::testing {
+namespace quorumd::testing::lock_test {
 namespace {
 
 /// Prepares a command with the cluster's endpoints.
@@ -100,4 +100,4 @@ TEST_CASE("one candidate is elected at a time, and listeners see each") {
   CHECK(listener.wait(seconds(10)) == 128 + SIGINT);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::lock_test

@@ -8,7 +8,7 @@
 #include <vector>
 
 // On one member's disk, a byte of an old entry changes. The other members still have the entry.
-namespace quorumd::testing {
+namespace quorumd::testing::log_repair_test {
 namespace {
 
 const std::string marker = "a value that is found again";
@@ -150,4 +150,4 @@ TEST_CASE("a restart repairs a member that finds a damaged entry while it runs")
   c.check_all_hold(words);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::log_repair_test

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+namespace loop_disk_test {
+
 // Each node has its data directory on its own disk, which can be frozen, slow, or read-only. disk_test.cpp has full
 // disks.
 using namespace quorumd::testing;
@@ -137,3 +139,5 @@ TEST_CASE("loop disk: a slow disk") {
   }
   c.check_all_hold(words);
 }
+
+} // namespace loop_disk_test

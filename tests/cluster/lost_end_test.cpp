@@ -9,7 +9,7 @@
 #include <vector>
 
 // One member's log loses its end, with a write that only one other member has.
-namespace quorumd::testing {
+namespace quorumd::testing::lost_end_test {
 namespace {
 
 const std::string acknowledged = "the acknowledged value";
@@ -202,4 +202,4 @@ TEST_CASE("a member with committed writes that the leader lacks keeps them and r
   CHECK(t.read_at(0) == acknowledged + "\n");
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::lost_end_test

@@ -12,7 +12,7 @@
 #include <string>
 
 // The messages of the daemon to the service manager that started it.
-namespace quorumd::testing {
+namespace quorumd::testing::manager_test {
 namespace {
 
 /// The notify socket of a service manager.
@@ -78,4 +78,4 @@ TEST_CASE("the service manager is notified of starts and stops") {
   CHECK(daemon.wait(seconds(20)) == 0);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::manager_test

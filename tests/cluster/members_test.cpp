@@ -9,7 +9,7 @@
 #include <vector>
 
 // Members are added, removed and replaced while the cluster works.
-namespace quorumd::testing {
+namespace quorumd::testing::members_test {
 namespace {
 
 /// The node's line in the table of members.
@@ -301,4 +301,4 @@ TEST_CASE("the leadership goes to the member that the administrator names") {
   REQUIRE(nobody.errors.contains("n9 is no member"));
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::members_test

@@ -7,7 +7,7 @@
 
 // Power cuts at chosen moments: between a write and its sync, between the creation of a file and its rename, and
 // between two steps of a change.
-namespace quorumd::testing {
+namespace quorumd::testing::moment_test {
 namespace {
 
 struct moment {
@@ -122,4 +122,4 @@ TEST_CASE("a power cut during a change of members leaves the old or the new memb
     REQUIRE(eventually([&] { return c.status(i)->keys == words.size(); }, seconds(20)));
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::moment_test

@@ -14,7 +14,7 @@
 #include <vector>
 
 // The nodes have all metrics that docs/monitoring uses, and Prometheus can read them.
-namespace quorumd::testing {
+namespace quorumd::testing::monitoring_test {
 namespace {
 
 constexpr const char* promtool = "/usr/bin/promtool";
@@ -183,4 +183,4 @@ TEST_CASE("promtool accepts a node's metrics") {
         "etcd_debugging_mvcc_watcher_total non-counter metrics should not have \"_total\" suffix\n");
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::monitoring_test

@@ -6,6 +6,8 @@
 #include <thread>
 #include <vector>
 
+namespace namespace_test {
+
 // Each node has its own network namespace, and the one between them drops packets. So the kernel's TCP sees a real
 // partition, with retransmissions, full windows and connections without an answer.
 using namespace quorumd::testing;
@@ -197,3 +199,5 @@ TEST_CASE("network: a follower that only reaches the other follower") {
   net.heal();
   c.check_all_hold(words);
 }
+
+} // namespace namespace_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace partition_test {
+
 using namespace quorumd::testing;
 using quorumd::wire::request_errc;
 
@@ -120,3 +122,5 @@ TEST_CASE("a slow link delays only its own follower") {
   REQUIRE(std::chrono::steady_clock::now() - began < seconds(4));
   c.check_all_hold(words);
 }
+
+} // namespace partition_test

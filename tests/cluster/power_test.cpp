@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace power_test {
+
 using namespace quorumd::testing;
 
 namespace {
@@ -96,3 +98,5 @@ TEST_CASE("the tests notice a disk that lies about its syncs") {
   REQUIRE(left.code == 0);
   REQUIRE(missing(lost, left.output).size() == 10); // the maximum that missing() returns
 }
+
+} // namespace power_test

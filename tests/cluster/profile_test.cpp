@@ -10,6 +10,8 @@
 #include <memory>
 #include <thread>
 
+namespace profile_test {
+
 using namespace quorumd::testing;
 namespace client = quorumd::client;
 namespace wire = quorumd::wire;
@@ -107,3 +109,5 @@ TEST_CASE("profiles are for one operator at a time") {
   CHECK(second.code == 0);
   CHECK(c.stop(0) == 0);
 }
+
+} // namespace profile_test

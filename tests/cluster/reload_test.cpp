@@ -5,6 +5,8 @@
 
 #include <csignal>
 
+namespace reload_test {
+
 using namespace quorumd::testing;
 
 // SIGHUP applies a new log.level, logs changes that need a restart and mistakes, and never ends the daemon.
@@ -56,3 +58,5 @@ TEST_CASE("a limit on file sizes counts as a full disk") {
   REQUIRE(c.at(0, {"get", "key0"}).code == 0);
   for (std::size_t i = 0; i < c.size(); ++i) REQUIRE(c.stop(i) == 0);
 }
+
+} // namespace reload_test

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+namespace requests_test {
+
 using namespace quorumd::testing;
 
 // A write through one node is visible through every other one at once. A follower forwards puts to the leader.
@@ -161,3 +163,5 @@ TEST_CASE("health and its exit codes") {
   REQUIRE(dead.code == 2);
   REQUIRE(dead.errors.contains(c.endpoint(1)));
 }
+
+} // namespace requests_test

@@ -7,7 +7,7 @@
 #include <string>
 
 // Clients' sessions in the command line.
-namespace quorumd::testing {
+namespace quorumd::testing::sessions_test {
 // One leader after the other is killed during puts. Every put is acknowledged, even if its outcome was unknown for a
 // while, and took effect once: the key's version equals their number.
 TEST_CASE("a repeated put takes effect once") {
@@ -73,4 +73,4 @@ TEST_CASE("sessions begin although a member has never started") {
   CHECK(later.errors.empty());
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::sessions_test

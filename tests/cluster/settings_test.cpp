@@ -10,7 +10,7 @@
 
 // The settings of the whole cluster: how much history is kept, how large the store may be, and whether the members'
 // data is equal.
-namespace quorumd::testing {
+namespace quorumd::testing::settings_test {
 namespace {
 
 constexpr std::uint64_t mib = 1024 * 1024;
@@ -269,4 +269,4 @@ TEST_CASE("status --verify compares the members' states") {
   REQUIRE_MESSAGE(partly.errors.contains("not compared: " + c.node_name(away)), partly.errors);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::settings_test

@@ -7,7 +7,7 @@
 #include <vector>
 
 // The snapshots that leaders send, between real processes.
-namespace quorumd::testing {
+namespace quorumd::testing::snapshot_packing_test {
 namespace {
 
 /// Words whose values look like records of a program.
@@ -82,4 +82,4 @@ TEST_CASE("a member that was away gets a compressed snapshot") {
   CHECK(reading(own.output, "snapshot.sent_bytes") == 0);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::snapshot_packing_test

@@ -8,7 +8,7 @@
 #include <fstream>
 
 // A start: its conditions, its handling of signals, and its end if it cannot continue.
-namespace quorumd::testing {
+namespace quorumd::testing::start_test {
 namespace {
 
 using std::chrono::steady_clock;
@@ -112,4 +112,4 @@ TEST_CASE("the daemon can be stopped during recovery") {
   REQUIRE(steady_clock::now() - began < seconds(3));
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::start_test

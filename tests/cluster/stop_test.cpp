@@ -4,6 +4,8 @@
 
 #include <csignal>
 
+namespace stop_test {
+
 using namespace quorumd::testing;
 using quorumd::wire::request_errc;
 
@@ -123,3 +125,5 @@ TEST_CASE("without a quorum every request ends within its deadline") {
   REQUIRE(c.at(leader, {"put", "key", "later"}).code == 0);
   c.check_all_hold({{"key", "later"}});
 }
+
+} // namespace stop_test

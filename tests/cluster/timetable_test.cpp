@@ -9,7 +9,7 @@
 #include <vector>
 
 // Leadership by timetable, with moved wall clocks.
-namespace quorumd::testing {
+namespace quorumd::testing::timetable_test {
 namespace {
 
 /// Sets all wall clocks to this hour of 15 July 2030, in UTC. That is a Monday, and Berlin is two hours ahead.
@@ -79,4 +79,4 @@ TEST_CASE("timetable: the leader follows the clock, and the hand-overs fail no p
   CHECK(cleared.output.contains(day_rule));
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::timetable_test

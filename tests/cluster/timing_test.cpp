@@ -8,7 +8,7 @@
 #include <vector>
 
 // Measured timeouts, with real processes and the kernel's TCP.
-namespace quorumd::testing {
+namespace quorumd::testing::timing_test {
 namespace {
 
 client::timing_report timing_of(cluster& c, std::size_t i) {
@@ -130,4 +130,4 @@ TEST_CASE("timing: on lines with delay, jitter and loss the patience rises, and 
   }
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::timing_test

@@ -14,6 +14,8 @@
 #include <string>
 #include <vector>
 
+namespace top_test {
+
 using namespace quorumd::testing;
 
 namespace {
@@ -181,3 +183,5 @@ TEST_CASE("top --once fits a narrow terminal") {
   REQUIRE(t.shows("\nn1 "));
   CHECK(!t.seen().contains("BATCH"));
 }
+
+} // namespace top_test

@@ -8,7 +8,7 @@
 
 // This build after and together with the last release, which QUORUMD_OLD_PROGRAM names ('./dev upgrade' builds it).
 // Acknowledged data survives, whichever of them leads.
-namespace quorumd::testing {
+namespace quorumd::testing::upgrade_test {
 namespace {
 
 std::string old_program() {
@@ -124,4 +124,4 @@ TEST_CASE("a cluster that is upgraded as a whole keeps all acknowledged data" * 
   }
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::upgrade_test

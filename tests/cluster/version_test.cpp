@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+namespace version_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 
@@ -80,3 +82,5 @@ TEST_CASE("an entry of a later version ends the daemon with a code of its own") 
   REQUIRE(c.anywhere({"get", "later"}).output == "a value of a later version\n");
   REQUIRE(c.anywhere({"get", "after"}).output == "2\n");
 }
+
+} // namespace version_test

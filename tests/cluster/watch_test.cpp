@@ -9,7 +9,7 @@
 #include <vector>
 
 // Watches of real clients, while members are killed.
-namespace quorumd::testing {
+namespace quorumd::testing::watch_test {
 namespace {
 
 std::size_t lines_with(const std::string& file, const std::string& part) {
@@ -101,4 +101,4 @@ TEST_CASE("a watch runs a command for each change, and reports compacted revisio
   CHECK(gone.errors.contains("continue with --revision 3"));
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::watch_test

@@ -8,7 +8,7 @@
 #include <vector>
 
 // Two machines with data, and a third one that only votes.
-namespace quorumd::testing {
+namespace quorumd::testing::witness_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -157,4 +157,4 @@ TEST_CASE("a new cluster can have a witness") {
   for (const word& w : words) REQUIRE(all.contains(w.key + "\t" + w.value + "\n"));
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::witness_test

@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace quorumd::config {
+namespace quorumd::config::charter_test {
 
 TEST_CASE("HotStuff needs a charter, and Raft takes none of its keys") {
   CHECK(complaints(chartered, {"hotstuff.timeout=200ms", "hotstuff.backup=b.snap"}) == lines{});
@@ -27,4 +27,4 @@ TEST_CASE("HotStuff refuses the keys that would have no effect") {
   }
 }
 
-} // namespace quorumd::config
+} // namespace quorumd::config::charter_test

@@ -11,6 +11,8 @@
 #include <fstream>
 #include <sstream>
 
+namespace documents_test {
+
 using namespace quorumd::config;
 
 namespace {
@@ -163,3 +165,5 @@ TEST_CASE("the compose file's members are valid and consistent") {
   }
   CHECK(members.front().cluster.members.size() == 3);
 }
+
+} // namespace documents_test

@@ -7,6 +7,8 @@
 #include <sstream>
 #include <string>
 
+namespace earlier_keys_test {
+
 using namespace quorumd::config;
 
 namespace {
@@ -56,3 +58,5 @@ TEST_CASE("sizes that only later rules call inconsistent are adjusted") {
   CHECK(fitted->raft.inflight_bytes_max == std::uint64_t{2} << 20);
   CHECK(fitted->raft.append_bytes_max == fitted->raft.inflight_bytes_max);
 }
+
+} // namespace earlier_keys_test

@@ -8,7 +8,7 @@
 
 #include <fstream>
 
-namespace quorumd::config {
+namespace quorumd::config::etcd_flags_test {
 namespace {
 
 /// The YAML and the notes, or the errors.
@@ -110,4 +110,4 @@ TEST_CASE("etcd's flags override its variables, and its file replaces both") {
   std::filesystem::remove(file);
 }
 
-} // namespace quorumd::config
+} // namespace quorumd::config::etcd_flags_test

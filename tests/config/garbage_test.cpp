@@ -6,6 +6,8 @@
 
 #include <random>
 
+namespace garbage_test {
+
 using namespace quorumd::config;
 
 namespace {
@@ -78,3 +80,5 @@ TEST_CASE("deep and wide files are refused quickly") {
   for (int i = 0; i < 1'000; ++i) wide += "k" + std::to_string(i) + ": 1\n";
   CHECK(complaints(wide).size() == 1'007);
 }
+
+} // namespace garbage_test

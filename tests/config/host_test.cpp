@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <fstream>
 
-namespace quorumd::config {
+namespace quorumd::config::host_test {
 namespace {
 
 struct fake_host {
@@ -149,4 +149,4 @@ TEST_CASE("brackets and zones in addresses follow Go") {
   for (const char* text : {"[]:1", "[fe80::1%]:1", "[[::1]]:1", "[a b]:1"}) CHECK(parse_address(text).has_error());
 }
 
-} // namespace quorumd::config
+} // namespace quorumd::config::host_test

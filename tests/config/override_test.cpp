@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace override_test {
+
 using namespace quorumd::config;
 using namespace std::chrono_literals;
 
@@ -90,3 +92,5 @@ TEST_CASE("an error in a single node's directory names the option") {
   CHECK(empty.error().text() == "--data-dir: node.data_dir: expected a path of at most 4000 bytes, got ``\n");
   CHECK(single_node("/" + std::string(3999, 'd')).has_value()); // its admin socket fits too
 }
+
+} // namespace override_test

@@ -7,6 +7,8 @@
 #include <fstream>
 #include <unistd.h>
 
+namespace parse_test {
+
 using namespace quorumd::config;
 using namespace std::chrono_literals;
 
@@ -214,3 +216,5 @@ TEST_CASE("the error for an unreadable file names the file") {
   CHECK(large.error().text() == path.string() + ": expected a configuration of at most 256 KiB, got more\n");
   std::filesystem::remove(path);
 }
+
+} // namespace parse_test

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+namespace saved_files_test {
+
 using namespace quorumd::config;
 using namespace std::chrono_literals;
 
@@ -105,3 +107,5 @@ TEST_CASE("durations, sizes and counts in other spellings") {
   CHECK(reason("storage.quota_bytes=1,5GiB") == "write decimals with a point, and thousands without a comma");
   CHECK(reason("storage.trailing_entries=10,000") == "write it without separators, as 10000");
 }
+
+} // namespace saved_files_test

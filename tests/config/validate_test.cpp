@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace validate_test {
+
 using namespace quorumd::config;
 
 TEST_CASE("a link has endpoints, and prefixes with one home each") {
@@ -179,3 +181,5 @@ TEST_CASE("a path that is too long is refused with its length") {
   REQUIRE(found.size() == 1);
   CHECK(found[0].starts_with("--set listen.admin: expected a path of at most 4020 bytes, got one of 4021 bytes: `ppp"));
 }
+
+} // namespace validate_test

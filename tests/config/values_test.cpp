@@ -7,6 +7,8 @@
 
 #include <set>
 
+namespace values_test {
+
 using namespace quorumd::config;
 using namespace std::chrono_literals;
 
@@ -99,3 +101,5 @@ TEST_CASE("ids are fixed, and differ between names") {
   CHECK(seen.size() == 10'000);
   CHECK(seen.count(0) == 0);
 }
+
+} // namespace values_test

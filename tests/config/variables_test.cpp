@@ -6,6 +6,8 @@
 
 #include <set>
 
+namespace variables_test {
+
 using namespace quorumd::config;
 using namespace std::chrono_literals;
 
@@ -126,3 +128,5 @@ TEST_CASE("variables for a single node") {
   CHECK(read->listen.client.port == 5);
   CHECK(read->listen.admin == "/tmp/d/admin.sock");
 }
+
+} // namespace variables_test

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+namespace warnings_test {
+
 using namespace quorumd::config;
 
 // A client that learns the address from the cluster would connect to its own machine.
@@ -20,3 +22,5 @@ TEST_CASE("a loopback address for clients is no good in a cluster of several mac
   CHECK_FALSE(warned(sample)); // several members on this machine
   CHECK_FALSE(warned(sample_with("    n2: 127.0.0.1:22380\n", "")));
 }
+
+} // namespace warnings_test

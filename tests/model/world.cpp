@@ -7,10 +7,6 @@
 namespace quorumd::model {
 namespace {
 
-std::string number(std::size_t n) {
-  return std::to_string(n);
-}
-
 // A term has at most one leader.
 std::string election_safety(world& w, std::uint8_t n, const summary& before, const summary& now, bool crashed) {
   std::uint8_t& led = w.leader_of(before.term);
@@ -19,8 +15,8 @@ std::string election_safety(world& w, std::uint8_t n, const summary& before, con
   std::uint8_t& leads = w.leader_of(now.term);
   if (leads == 0) leads = n;
   if (leads == n) return {};
-  return "election safety: term " + number(now.term) + " is won by node " + number(n) + " and was won by node " +
-         number(leads & ~world::dead);
+  return "election safety: term " + std::to_string(now.term) + " is won by node " + std::to_string(n) +
+         " and was won by node " + std::to_string(leads & ~world::dead);
 }
 
 std::string one_vote_a_term(const step_table& steps, world& w, std::uint8_t n, const std::vector<std::uint32_t>& sent) {
@@ -40,8 +36,8 @@ std::string one_vote_a_term(const step_table& steps, world& w, std::uint8_t n, c
     std::uint8_t& given = w.votes[t][n - 1U];
     if (given == 0) given = static_cast<std::uint8_t>(to);
     if (given != to)
-      return "one vote in a term: node " + number(n) + " votes for node " + number(to) + " in term " + number(t) +
-             " and voted for node " + number(given);
+      return "one vote in a term: node " + std::to_string(n) + " votes for node " + std::to_string(to) + " in term " +
+             std::to_string(t) + " and voted for node " + std::to_string(given);
   }
   return {};
 }
@@ -55,8 +51,9 @@ std::string committed_agree(world& w, std::uint8_t n, const summary& now) {
       w.committed_in[i] = now.term;
     }
     if (w.committed[i] != now.terms[i])
-      return "state machine safety: node " + number(n) + " has committed an entry of term " + number(now.terms[i]) +
-             " at index " + number(i) + ", and another node one of term " + number(w.committed[i]);
+      return "state machine safety: node " + std::to_string(n) + " has committed an entry of term " +
+             std::to_string(now.terms[i]) + " at index " + std::to_string(i) + ", and another node one of term " +
+             std::to_string(w.committed[i]);
     w.committed_in[i] = std::min(w.committed_in[i], now.term);
   }
   return {};
@@ -66,8 +63,9 @@ std::string leader_completeness(const world& w, std::uint8_t n, const summary& s
   if (!s.leads) return {};
   for (std::uint8_t i = std::max<std::uint8_t>(s.start, 1); i <= w.committed_last; ++i)
     if (w.committed_in[i] < s.term && (i > s.last || s.terms[i] != w.committed[i]))
-      return "leader completeness: node " + number(n) + " leads term " + number(s.term) +
-             " without the entry at index " + number(i) + " that was committed in term " + number(w.committed_in[i]);
+      return "leader completeness: node " + std::to_string(n) + " leads term " + std::to_string(s.term) +
+             " without the entry at index " + std::to_string(i) + " that was committed in term " +
+             std::to_string(w.committed_in[i]);
   return {};
 }
 
@@ -77,8 +75,8 @@ std::string log_matching(std::uint8_t a, const summary& x, std::uint8_t b, const
   for (std::uint8_t i = std::min(x.last, y.last); i >= first && i != 0; --i) {
     const bool same = x.terms[i] == y.terms[i];
     if (agreed && !same)
-      return "log matching: nodes " + number(a) + " and " + number(b) + " differ at index " + number(i) +
-             " and are equal later";
+      return "log matching: nodes " + std::to_string(a) + " and " + std::to_string(b) + " differ at index " +
+             std::to_string(i) + " and are equal later";
     agreed = agreed || same;
   }
   return {};

@@ -9,7 +9,7 @@
 #include <vector>
 
 // Whole nodes on virtual time: members that are busy, or have just started.
-namespace quorumd::sim {
+namespace quorumd::sim::busy_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -342,4 +342,4 @@ TEST_CASE("the only voter leads without an election timeout, at each start") {
   CHECK(w.until([&] { return w.cluster().starts(only) == 2 && w.cluster().leader(); }, 1s));
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::busy_test

@@ -14,7 +14,7 @@
 
 // Whole nodes on virtual time: which members are found corrupt, and what those may still do. All states are equal; the
 // test changes the hashes that members hear from each other.
-namespace quorumd::sim {
+namespace quorumd::sim::corrupt_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -274,4 +274,4 @@ TEST_CASE("a corrupt leader hands over even if the others have full volumes") {
   CHECK(w.until([&] { return w.cluster().leader() && w.cluster().leader() != leader; }, 8s));
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::corrupt_test

@@ -5,6 +5,8 @@
 
 #include <string>
 
+namespace crossing_dials_test {
+
 using namespace quorumd;
 using namespace quorumd::sim;
 using namespace std::chrono_literals;
@@ -69,3 +71,5 @@ TEST_CASE("members that dial each other keep their first stream") {
     h.run(2s);
   }
 }
+
+} // namespace crossing_dials_test

@@ -7,7 +7,7 @@
 #include <string>
 
 // The configuration file has changed since the data directory was created. The directory has priority.
-namespace quorumd::sim {
+namespace quorumd::sim::edited_file_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -136,4 +136,4 @@ TEST_CASE("a file with other members does not change the voters") {
   }
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::edited_file_test

@@ -6,7 +6,7 @@
 
 #include <functional>
 
-namespace quorumd::sim {
+namespace quorumd::sim::first_settings_test {
 
 using namespace std::chrono_literals;
 
@@ -79,4 +79,4 @@ TEST_CASE("a new leader that enforces its settings does not undo a change that i
   CHECK(w.cluster().the_node(w.cluster().leader()).the_keyspace().store().settings()->keep_revisions == 77);
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::first_settings_test

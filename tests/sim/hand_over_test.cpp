@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 // Whole nodes on virtual time: leadership moves while all members take requests.
-namespace quorumd::sim {
+namespace quorumd::sim::hand_over_test {
 
 using namespace std::chrono_literals;
 
@@ -127,4 +127,4 @@ TEST_CASE("a leader that stops without a successor does not wait for its grace t
   CHECK(w.until([&] { return w.cluster().down(leader); }, 3s));
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::hand_over_test

@@ -14,7 +14,7 @@
 #include <vector>
 
 // Jobs on a simulated disk, while other work continues.
-namespace quorumd::sim {
+namespace quorumd::sim::jobs_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -171,4 +171,4 @@ TEST_CASE("a job pauses at the same moments in every run of a seed") {
   CHECK(hash_of(5) != hash_of(6));
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::jobs_test

@@ -7,7 +7,7 @@
 #include <utility>
 
 // Whole nodes on virtual time: a member lends entries of its log to one that has lost them.
-namespace quorumd::sim {
+namespace quorumd::sim::lent_entries_test {
 namespace {
 
 constexpr std::size_t value_bytes = mebibyte / 4; // the size of the world's values
@@ -75,4 +75,4 @@ TEST_CASE("a member can stop while it lends an entry") {
   CHECK(l.w.until([&] { return l.w.cluster().down(l.nodes.other); }, 100s));
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::lent_entries_test

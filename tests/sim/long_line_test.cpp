@@ -7,7 +7,7 @@
 #include <string>
 
 // Whole nodes on virtual time: lines whose round trip is longer than the measured patience.
-namespace quorumd::sim {
+namespace quorumd::sim::long_line_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -44,4 +44,4 @@ TEST_CASE("on long lines, the streams last through a long calm, and a lost leade
   }
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::long_line_test

@@ -10,7 +10,7 @@
 #include <utility>
 
 // Whole nodes on virtual time: requests for changes of the members.
-namespace quorumd::sim {
+namespace quorumd::sim::members_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -121,7 +121,6 @@ TEST_CASE("a member without a name gets the new priority together with its new a
   n.the_group().deliver({.from = fourth,
                          .what = node::peer_event::kind::up,
                          .incarnation = incarnation(4444),
-                         .features = UINT64_MAX,
                          .members_index = {},
                          .name = {},
                          .client_address = {},
@@ -301,4 +300,4 @@ TEST_CASE("a leader that stops with only a witness left does not wait for a succ
   CHECK(w.until([&] { return w.cluster().down(leader); }, 1s));
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::members_test

@@ -8,7 +8,7 @@
 #include <string>
 
 // Whole nodes on virtual time: slow lines, on which a snapshot takes several election timeouts.
-namespace quorumd::sim {
+namespace quorumd::sim::narrow_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -128,4 +128,4 @@ TEST_CASE("mutant: a member that heard nothing while it receives a large append 
   CHECK(stands_while_it_catches_up(bug::whole_frames));
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::narrow_test

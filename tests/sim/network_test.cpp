@@ -8,6 +8,8 @@
 
 #include <string>
 
+namespace network_test {
+
 using namespace quorumd;
 using namespace quorumd::sim;
 using namespace std::chrono_literals;
@@ -276,3 +278,5 @@ TEST_CASE("worker: jobs keep their order, and abandoned ones still end") {
   h.run(1s);
   CHECK(written.size() == 6);
 }
+
+} // namespace network_test

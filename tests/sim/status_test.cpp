@@ -13,7 +13,7 @@
 #include <vector>
 
 // Whole nodes on virtual time: what members learn from the status of the others, and what that costs.
-namespace quorumd::sim {
+namespace quorumd::sim::status_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -192,4 +192,4 @@ TEST_CASE("the leader refuses puts for a follower's memory, until that grows") {
   CHECK(w.answered() == 10);
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::status_test

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+namespace chunk_packing_test {
+
 using namespace quorumd;
 using namespace quorumd::wire;
 
@@ -135,3 +137,5 @@ TEST_CASE("a damaged frame is refused, and the unpacker still accepts good ones"
   CHECK(says(refusal(std::span(sound).first(sound.size() - 5), plain.size()), "cannot be unpacked"));
   CHECK(unpacker.unpack(chunk_of(sound, plain.size())).has_value());
 }
+
+} // namespace chunk_packing_test

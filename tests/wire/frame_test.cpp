@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstring>
 
+namespace frame_test {
+
 using namespace quorumd;
 using namespace quorumd::wire;
 using namespace quorumd::testing;
@@ -161,3 +163,5 @@ TEST_CASE("a byte buffer is a queue of bytes") {
     if (expected.empty()) CHECK(buffer.capacity() <= 4096);
   }
 }
+
+} // namespace frame_test

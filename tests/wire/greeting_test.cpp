@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+namespace greeting_test {
+
 using namespace quorumd;
 
 namespace {
@@ -47,3 +49,5 @@ TEST_CASE("a flood of streams displaces its own, and a member's stream last") {
     CHECK(closed == next);
   }
 }
+
+} // namespace greeting_test

@@ -5,6 +5,8 @@
 #include <functional>
 #include <string>
 
+namespace handshake_test {
+
 using namespace quorumd;
 using namespace quorumd::wire;
 
@@ -139,3 +141,5 @@ TEST_CASE("the later change of members counts") {
     CHECK(why.contains("quorumd member add n4=HOST:PORT"));
   }
 }
+
+} // namespace handshake_test

@@ -4,6 +4,8 @@
 
 #include <string>
 
+namespace host_names_test {
+
 using namespace quorumd;
 using namespace std::string_literals;
 
@@ -52,3 +54,5 @@ TEST_CASE("a wildcard stands for no member's name") {
   CHECK(wire::has_name(naming("n1.example"), "N1.example"));
   CHECK_FALSE(wire::has_name(naming("*.example"), "n1.example"));
 }
+
+} // namespace host_names_test

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+namespace inbound_window_test {
+
 using namespace quorumd;
 
 namespace {
@@ -74,3 +76,5 @@ TEST_CASE("a reader waits again if the room was used at once") {
   CHECK(r.on.heard() == nothing);
   CHECK(r.take_one() == reads);
 }
+
+} // namespace inbound_window_test

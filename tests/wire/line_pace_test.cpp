@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace line_pace_test {
+
 using namespace quorumd;
 using namespace quorumd::wire;
 using namespace std::chrono_literals;
@@ -73,3 +75,5 @@ TEST_CASE("a line that stands still gets the minimum, and recovers") {
   l.carry(400, 500);
   CHECK(l.pace.bytes() > 9'000);
 }
+
+} // namespace line_pace_test

@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 
+namespace member_certificate_test {
+
 using namespace quorumd;
 
 namespace {
@@ -86,3 +88,5 @@ TEST_CASE("a certificate for a member's host counts only if that is configured")
   self.members[0].address = "10.0.0.1:2380";
   CHECK_FALSE(accepts("*.0.0.1"));
 }
+
+} // namespace member_certificate_test

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+namespace outbound_queue_test {
+
 using namespace quorumd;
 using namespace quorumd::wire;
 using namespace quorumd::testing;
@@ -303,3 +305,5 @@ TEST_CASE("any interleaving keeps frames whole and classes in order") {
     for (std::size_t t = 0; t < traffic_classes; ++t) CHECK(got[t] == sent[t]);
   }
 }
+
+} // namespace outbound_queue_test

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <functional>
 
+namespace peer_codec_test {
+
 using namespace quorumd;
 using namespace quorumd::wire;
 using namespace quorumd::testing;
@@ -375,3 +377,5 @@ TEST_CASE("greetings and goodbyes are decoded as they were encoded") {
   encode_goodbye(out, goodbye::cause::error, std::string(2 * text_bytes_max, 'x'));
   CHECK(std::get<goodbye>(*decode_greeting(content(out))).reason.size() == text_bytes_max);
 }
+
+} // namespace peer_codec_test

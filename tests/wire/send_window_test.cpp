@@ -12,7 +12,7 @@
 
 using namespace std::chrono_literals;
 
-namespace quorumd::wire {
+namespace quorumd::wire::send_window_test {
 namespace {
 
 /// Streams behind one router, whose queue has no limit.
@@ -118,4 +118,4 @@ TEST_CASE("replies without a probe do not open the send window") {
   CHECK(w.is_open(sent));
 }
 
-} // namespace quorumd::wire
+} // namespace quorumd::wire::send_window_test

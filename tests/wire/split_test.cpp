@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-namespace quorumd::wire {
+namespace quorumd::wire::split_test {
 namespace {
 
 /// `known` has pairs of a member and its incarnation.
@@ -88,4 +88,4 @@ TEST_CASE("the absences have bounds") {
   CHECK(a.all().at(node_id(1)).reason.size() == absences::reason_bytes_max);
 }
 
-} // namespace quorumd::wire
+} // namespace quorumd::wire::split_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace backtrack_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -114,3 +116,5 @@ TEST_CASE("case 47: a stale refusal is ignored") {
   CHECK(s.c.progress()[0].match == log_index(6));
   CHECK(s.c.progress()[0].state == decltype(peer_progress::state)::replicate);
 }
+
+} // namespace backtrack_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace check_quorum_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -165,3 +167,5 @@ TEST_CASE("an idle member's ticks are quiet") {
   c.settle();
   CHECK(c[1].quiet_ticks() == 0); // with stale ticks, the second write would be charged with the time of the first
 }
+
+} // namespace check_quorum_test

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+namespace commit_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -166,3 +168,5 @@ TEST_CASE("a follower with a slow disk learns of a commit by an answer or a noti
   }
   CHECK(c[3].commit() == log_index(2));
 }
+
+} // namespace commit_test

@@ -5,6 +5,8 @@
 #include <initializer_list>
 #include <map>
 
+namespace election_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -372,3 +374,5 @@ TEST_CASE("case 14: a non-member never campaigns") {
   s.c.step(id(1), timeout_now{term(0)});
   CHECK(s.c.soft().role == role::follower);
 }
+
+} // namespace election_test

@@ -6,6 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+namespace flow_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -408,3 +410,5 @@ TEST_CASE("case 83: other impossible states are named") {
   CHECK(broken([](initial_state& s) { s.runs.clear(); }).contains("no terms"));
   CHECK(broken([](initial_state& s) { s.last = log_index(2); }).contains("before its last term"));
 }
+
+} // namespace flow_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace learner_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -205,3 +207,5 @@ TEST_CASE("a member that is removed and added again gets all entries again") {
   CHECK(c.change(1, these({1, 2, 3}, {4})) == change_error::none);
   for (const peer_progress& p : c[1].progress()) CHECK((p.match == log_index()) == (p.id == id(4)));
 }
+
+} // namespace learner_test

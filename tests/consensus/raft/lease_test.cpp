@@ -4,6 +4,8 @@
 
 #include <cstdint>
 
+namespace lease_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -226,3 +228,5 @@ TEST_CASE("leases: without them there are no promises, and every read needs a ro
     CHECK(s.c.lease_until_us() == 0);
   }
 }
+
+} // namespace lease_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace lost_entries_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -147,3 +149,5 @@ TEST_CASE("a member that had withdrawn stays out after its restart") {
   CHECK(s.settle().empty());
   CHECK(s.c.last_index() == log_index(1));
 }
+
+} // namespace lost_entries_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace membership_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -456,3 +458,5 @@ TEST_CASE("the error names changes of members that are not in the log") {
       with(entry::make(group_id(1), term(1), log_index(3), entry_kind::members, good)).contains("outside of the log"));
   CHECK(with(entry::make(group_id(1), term(1), log_index(2), entry_kind::members, {})).contains("cannot be read"));
 }
+
+} // namespace membership_test

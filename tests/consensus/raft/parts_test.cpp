@@ -13,6 +13,8 @@
 #include <deque>
 #include <limits>
 
+namespace parts_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -318,3 +320,5 @@ TEST_CASE("progress: the states of a follower") {
   p.heartbeat_answered();
   CHECK_FALSE(p.paused());
 }
+
+} // namespace parts_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace prevote_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -165,3 +167,5 @@ TEST_CASE("a broken stream of one follower leaves the leader alone") {
   CHECK(c[1].soft() == soft_state{role::leader, id(1), term(1), true});
   CHECK(c[3].soft().leader == id(1));
 }
+
+} // namespace prevote_test

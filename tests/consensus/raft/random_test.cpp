@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace random_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -56,3 +58,5 @@ TEST_CASE("random runs of four nodes whose members change keep Raft's promises")
 TEST_CASE("random runs of six nodes whose members change keep Raft's promises") {
   sweep(6, 200, true);
 }
+
+} // namespace random_test

@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+namespace read_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -195,3 +197,5 @@ TEST_CASE("a forwarded read to a node that does not lead is refused") {
   REQUIRE(r != nullptr);
   CHECK_FALSE(r->ok);
 }
+
+} // namespace read_test

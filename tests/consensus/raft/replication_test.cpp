@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace replication_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -263,3 +265,5 @@ TEST_CASE("case 42: an acknowledgement leaves only after the sync") {
   s.take();
   CHECK(last_ack(s.out.messages).match == log_index(3));
 }
+
+} // namespace replication_test

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+namespace slow_disk_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -199,3 +201,5 @@ TEST_CASE("mutant: a candidate that does not back off needs many terms with slow
     CHECK(elected_by_slow_voters(seed, bug::stand_again_soon) > term(20));
   }
 }
+
+} // namespace slow_disk_test

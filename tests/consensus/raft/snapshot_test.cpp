@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace snapshot_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -237,3 +239,5 @@ TEST_CASE("compaction keeps a trailing log and never passes the snapshot") {
   c.settle();
   CHECK(c.at(3).commands.size() == 11);
 }
+
+} // namespace snapshot_test

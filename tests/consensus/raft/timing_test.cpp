@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+namespace timing_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -140,3 +142,5 @@ TEST_CASE("mutant: a short election timeout shortens the wait for a second copy"
   const planted_bug planted(bug::witness_by_patience);
   CHECK(ticks_until_commit(10) == 10);
 }
+
+} // namespace timing_test

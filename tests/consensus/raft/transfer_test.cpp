@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace transfer_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -187,3 +189,5 @@ TEST_CASE("transfer: an unfit node gives its successor more than one election ti
     CHECK(s.c.soft().role == role::pre_candidate);
   }
 }
+
+} // namespace transfer_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace witness_test {
+
 using namespace quorumd;
 using namespace quorumd::raft;
 using namespace quorumd::raft::test;
@@ -218,3 +220,5 @@ TEST_CASE("witness: with five members, the three others decide as usual") {
   s.settle();
   CHECK(s.c.commit() == log_index(2)); // with the leader and the second member
 }
+
+} // namespace witness_test

@@ -25,7 +25,7 @@ extern "C" int fsync(int fd) {
   return static_cast<int>(::syscall(SYS_fsync, fd));
 }
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::data_directory_test {
 
 using quorumd::testing::memory_files;
 
@@ -292,4 +292,4 @@ TEST_CASE("every directory that is created is durable in its parent") {
   CHECK(synced.empty());
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::data_directory_test

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::inspect_test {
 
 using quorumd::testing::memory_files;
 
@@ -224,4 +224,4 @@ TEST_CASE_FIXTURE(hotstuff_log, "a damaged block is a problem only for Raft, how
   }
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::inspect_test

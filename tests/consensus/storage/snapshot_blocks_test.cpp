@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::snapshot_blocks_test {
 
 using quorumd::testing::memory_files;
 
@@ -178,4 +178,4 @@ TEST_CASE("the number of blocks is limited to that of a message, and they are fo
   CHECK((*s)->heads().size() == block_stock::blocks_max);
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::snapshot_blocks_test

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <random>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::snapshot_test {
 
 using quorumd::testing::memory_files;
 
@@ -556,4 +556,4 @@ TEST_CASE("inspection lists a snapshot's blocks and names damage") {
   CHECK(seen.back().kind == inspected_kind::problem);
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::snapshot_test

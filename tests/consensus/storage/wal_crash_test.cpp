@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::wal_crash_test {
 
 using quorumd::testing::memory_files;
 
@@ -350,4 +350,4 @@ TEST_CASE("long scripts with crashes at random operations match the model") {
   CHECK(moved > 0);
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::wal_crash_test

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::wal_erasure_test {
 
 using quorumd::testing::memory_files;
 
@@ -105,4 +105,4 @@ TEST_CASE("a request during an erasure waits for the next one, which follows a p
   CHECK(s.begin_if_due(at(20)));
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::wal_erasure_test

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::wal_members_test {
 
 using quorumd::testing::memory_files;
 
@@ -117,4 +117,4 @@ TEST_CASE("a change of members in the first overwritten entry is forgotten") {
   CHECK(found((*log)->recovered()[0]) == indexes{2, 7});
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::wal_members_test

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::wal_moved_test {
 
 using quorumd::testing::memory_files;
 
@@ -190,4 +190,4 @@ TEST_CASE("a damaged entry stops its move and the log, and is named") {
   CHECK(e.index == log_index(1));
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::wal_moved_test

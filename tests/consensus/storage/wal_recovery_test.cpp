@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <set>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::wal_recovery_test {
 
 using quorumd::testing::memory_files;
 
@@ -660,4 +660,4 @@ TEST_CASE("the journal opens without a snapshot after it has dropped entries") {
   CHECK(payload_of(kept->back()) == std::string(100, 'f'));
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::wal_recovery_test

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::wal_repair_test {
 
 using quorumd::testing::memory_files;
 
@@ -447,4 +447,4 @@ TEST_CASE_FIXTURE(damaged_beside_a_vote, "an interrupted start forgets no vote b
   }
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::wal_repair_test

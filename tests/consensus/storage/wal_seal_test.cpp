@@ -6,7 +6,7 @@
 #include <chrono>
 
 // How a start tells a damaged end of the log from a torn write, and what it remembers of that end.
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::wal_seal_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -336,4 +336,4 @@ TEST_CASE("a seal has the documented bytes") {
   CHECK(*seal_file(disk, wal_directory).read() == seal);
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::wal_seal_test

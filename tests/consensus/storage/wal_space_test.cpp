@@ -2,7 +2,7 @@
 #include "consensus/storage/wal_format.hpp"
 #include "tests/consensus/storage/wal_rig.hpp"
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::wal_space_test {
 
 using quorumd::testing::memory_files;
 
@@ -636,4 +636,4 @@ TEST_CASE("a log opens on a full volume if a copy shares the blocks of its prepa
   CHECK_FALSE(has_reserve);
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::wal_space_test

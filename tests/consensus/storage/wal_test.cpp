@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace quorumd::storage::test {
+namespace quorumd::storage::test::wal_test {
 
 using quorumd::testing::memory_files;
 
@@ -533,4 +533,4 @@ TEST_CASE("the segments of a planned interval are reused") {
   CHECK(zeroed(100) * 3 < zeroed(0));
 }
 
-} // namespace quorumd::storage::test
+} // namespace quorumd::storage::test::wal_test

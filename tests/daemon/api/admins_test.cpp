@@ -4,6 +4,8 @@
 
 #include <unistd.h>
 
+namespace admins_test {
+
 using quorumd::api::admins;
 using quorumd::kv::admin_level;
 
@@ -36,3 +38,5 @@ TEST_CASE("an unknown name in admin.users or admin.groups is reported") {
   CHECK(unknown[0].contains("no-such-user-here"));
   CHECK(unknown[1].contains("no-such-group-here"));
 }
+
+} // namespace admins_test

@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-namespace quorumd::api {
+namespace quorumd::api::budget_test {
 
 TEST_CASE("a reservation counts in its pool and all ancestors until it is destroyed") {
   pool member(1000);
@@ -149,4 +149,4 @@ TEST_CASE("keyspaces at their bounds leave capacity to the next one, and an eigh
   CHECK(member.requests.try_reserve());
 }
 
-} // namespace quorumd::api
+} // namespace quorumd::api::budget_test

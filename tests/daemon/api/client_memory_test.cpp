@@ -8,6 +8,8 @@
 #include <thread>
 #include <vector>
 
+namespace client_memory_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 using namespace std::chrono_literals;
@@ -219,3 +221,5 @@ TEST_CASE("transactions with large results wait for room") {
   for (const auto& [id, code] : replies(c, 100)) CHECK(code == request_errc::none);
   CHECK(rig.slow_clients() == 0);
 }
+
+} // namespace client_memory_test

@@ -13,6 +13,8 @@
 #include <thread>
 #include <vector>
 
+namespace client_port_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 using namespace std::chrono_literals;
@@ -364,3 +366,5 @@ TEST_CASE("bulk alone is served like any other") {
   for (const auto& [id, code] : replies(c, 4001)) CHECK(code == request_errc::none);
   sends.join();
 }
+
+} // namespace client_port_test

@@ -15,6 +15,8 @@
 #include <variant>
 #include <vector>
 
+namespace forward_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 
@@ -129,3 +131,5 @@ TEST_CASE("a leader that calls a valid command invalid is named as the member to
   REQUIRE(code_of(*r) == request_errc::refused);
   CHECK(std::get<client::client_error>(r->body).text.contains("n2 runs a version that does not know"));
 }
+
+} // namespace forward_test

@@ -11,6 +11,8 @@
 #include <string>
 #include <string_view>
 
+namespace http_heads_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 
@@ -104,3 +106,5 @@ TEST_CASE("http: without a leader health is answered at once") {
     CHECK_MESSAGE(said.contains("RAFT NO LEADER"), said);
   }
 }
+
+} // namespace http_heads_test

@@ -13,6 +13,8 @@
 #include <string_view>
 #include <utility>
 
+namespace http_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 
@@ -421,3 +423,5 @@ TEST_CASE("http: only one client takes a profile, and it ends when the client le
     CHECK_FALSE(profiler.taking());
   }
 }
+
+} // namespace http_test

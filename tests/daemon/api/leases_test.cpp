@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+namespace leases_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 
@@ -39,3 +41,5 @@ TEST_CASE("leases over the client port") {
   CHECK(answer_of(rig, kv::expire_lease{lease_id(7), log_index(1)}).ends_with("only members propose this command"));
   CHECK(answer_of(rig, kv::checkpoint_leases{}).ends_with("only members propose this command"));
 }
+
+} // namespace leases_test

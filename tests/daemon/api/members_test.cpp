@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+namespace members_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 using client::member_action;
@@ -144,3 +146,5 @@ TEST_CASE("a change without a majority fails at its deadline, and others are ref
   CHECK(second.says("another membership change is in progress"));
   rig.release_disk();
 }
+
+} // namespace members_test

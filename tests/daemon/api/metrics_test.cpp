@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <string_view>
 
+namespace metrics_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 using namespace std::chrono_literals;
@@ -77,3 +79,5 @@ TEST_CASE("a member's name stays inside its label for Prometheus") {
   m.readings.push_back({.name = "peer.connected", .of = "a\"\r\n\xff:1", .value = 1});
   CHECK(api::prometheus_text(m).contains(R"({of="a\"\\x0d\\x0a\\xff:1"} 1)"));
 }
+
+} // namespace metrics_test

@@ -5,7 +5,7 @@
 #include <vector>
 
 // Each caller tries every request of quorumd's own protocol.
-namespace quorumd::testing {
+namespace quorumd::testing::native_rights_test {
 namespace {
 
 /// Each includes the earlier ones.
@@ -77,7 +77,7 @@ std::vector<native_row> native_rows() {
       rows.push_back({command(t), owner, kv::only_reads(t) ? read : all});
   std::set<std::size_t> kinds;
   for (const native_row& row : rows) kinds.insert(row.body.index());
-  REQUIRE(kinds.size() == std::variant_size_v<client::client_body>);
+  REQUIRE(kinds.size() == std::variant_size_v<client::request_variant>);
   return rows;
 }
 
@@ -126,4 +126,4 @@ TEST_CASE("rights: every native request, at each level of the admin socket") {
   }
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::native_rights_test

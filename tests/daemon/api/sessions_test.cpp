@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+namespace sessions_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 
@@ -88,3 +90,5 @@ TEST_CASE("an idle session ends by the leader's time") {
   CHECK(std::chrono::steady_clock::now() - opened > std::chrono::milliseconds(kv::session_idle_ms_least));
   CHECK(send(rig, put, {idle, 1, 0}) == kv::error(kv::errc::session_unknown).message());
 }
+
+} // namespace sessions_test

@@ -12,6 +12,8 @@
 #include <thread>
 #include <vector>
 
+namespace snapshot_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 using namespace std::chrono_literals;
@@ -151,3 +153,5 @@ TEST_CASE("pieces that nobody reads are bounded") {
   }
   deaf.clear();
 }
+
+} // namespace snapshot_test

@@ -20,6 +20,8 @@
 #include <variant>
 #include <vector>
 
+namespace snapshot_transfer_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 
@@ -336,3 +338,5 @@ TEST_CASE("known blocks are named to the sender, and a missing block ends the tr
   CHECK(n2.end_of(3)->status == wire::snapshot_status::done);
   CHECK(n2.named_for(3).empty());
 }
+
+} // namespace snapshot_transfer_test

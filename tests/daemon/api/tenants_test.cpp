@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::api {
+namespace quorumd::api::tenants_test {
 
 TEST_CASE("a server name has a keyspace only under a listed domain") {
   const std::vector<std::string> domains{"example", "N1.example"};
@@ -77,4 +77,4 @@ TEST_CASE("any number of routes fits into a status") {
   CHECK(client::decode_status(client::encode_status(row)).value() == row);
 }
 
-} // namespace quorumd::api
+} // namespace quorumd::api::tenants_test

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::api {
+namespace quorumd::api::traffic_sketch_test {
 namespace {
 
 /// Two seconds in which one client writes to many folders, and a hundred others read as much together.
@@ -43,4 +43,4 @@ TEST_CASE("traffic sketch: it forgets a flood that has ended") {
 }
 
 } // namespace
-} // namespace quorumd::api
+} // namespace quorumd::api::traffic_sketch_test

@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <string>
 
+namespace watch_waits_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 
@@ -177,3 +179,5 @@ TEST_CASE("the watches of a key") {
   }
   CHECK(comes_true([&] { return watched("k").empty(); }));
 }
+
+} // namespace watch_waits_test

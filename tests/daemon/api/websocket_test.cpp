@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+namespace websocket_test {
+
 using quorumd::api::etcd::websocket;
 
 namespace {
@@ -172,3 +174,5 @@ TEST_CASE("websocket: a close needs a code that clients may send, and a reason i
     CHECK(answer_to(big_endian(code, 2)) == close_reason(1002));
   CHECK(answer_to(big_endian(1000, 2) + "\xc3") == close_reason(1002));
 }
+
+} // namespace websocket_test

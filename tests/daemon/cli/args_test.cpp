@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::args_test {
 namespace {
 
 using words = std::vector<std::string>;
@@ -342,4 +342,4 @@ TEST_CASE("spellings of an endpoint") {
     CHECK(read(bad).starts_with("--endpoint: expected HOST:PORT"));
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::args_test

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::backups_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -65,4 +65,4 @@ TEST_CASE("a new file gets its name when it is complete, and otherwise leaves no
   CHECK(storage::new_file::create(files, dir.path + "/missing").has_error());
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::backups_test

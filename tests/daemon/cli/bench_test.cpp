@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::bench_test {
 
 // Two connections in a closed loop share one counter. Each operation starts once, as soon as a client is free.
 TEST_CASE("closed loop") {
@@ -82,4 +82,4 @@ TEST_CASE("bench report") {
   CHECK(bench_json(o, nothing).contains("\"ops_per_second\":0.0,"));
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::bench_test

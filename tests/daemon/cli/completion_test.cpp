@@ -7,7 +7,7 @@
 #include <random>
 #include <string>
 
-namespace quorumd::cli {
+namespace quorumd::cli::completion_test {
 namespace {
 
 expectation after(const std::string& line) {
@@ -62,4 +62,4 @@ TEST_CASE("completed bytes stay one word, whatever quotes are open") {
   }
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::completion_test

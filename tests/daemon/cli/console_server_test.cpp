@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 
 // `quorumd console` over real sockets. A scripted server plays the cluster.
-namespace quorumd::tests {
+namespace quorumd::tests::console_server_test {
 namespace {
 
 using cli::http_request;
@@ -227,4 +227,4 @@ TEST_CASE("a value that is no text") {
   on_a_loop(show_bytes);
 }
 
-} // namespace quorumd::tests
+} // namespace quorumd::tests::console_server_test

@@ -10,7 +10,7 @@
 #include <set>
 
 // The parts of `quorumd console` that need no socket.
-namespace quorumd::cli {
+namespace quorumd::cli::console_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -198,4 +198,4 @@ TEST_CASE("the page's files are whole, and use nothing that parses markup") {
   }
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::console_test

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::earlier_command_lines_test {
 namespace {
 
 std::vector<std::string> words_of(const std::string& line) {
@@ -49,4 +49,4 @@ TEST_CASE("every command line that an earlier version accepted is accepted") {
   CHECK(checked > 300);
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::earlier_command_lines_test

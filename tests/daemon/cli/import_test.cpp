@@ -12,7 +12,7 @@
 #include <utility>
 
 // `quorumd import` with scripted servers.
-namespace quorumd::tests {
+namespace quorumd::tests::import_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -180,4 +180,4 @@ TEST_CASE("an import stores all lines before an invalid one") {
   on_a_loop(bad_third_line);
 }
 
-} // namespace quorumd::tests
+} // namespace quorumd::tests::import_test

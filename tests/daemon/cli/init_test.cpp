@@ -9,7 +9,7 @@
 #include <iterator>
 #include <unistd.h>
 
-namespace quorumd::cli {
+namespace quorumd::cli::init_test {
 namespace {
 
 std::string mistake_of(const std::vector<std::string>& members) {
@@ -93,4 +93,4 @@ TEST_CASE("init writes new files only") {
   std::filesystem::remove_all(folder);
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::init_test

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::json_test {
 
 // Objects and arrays nest, the writer inserts commas, and texts are escaped.
 TEST_CASE("JSON output") {
@@ -105,4 +105,4 @@ TEST_CASE("random json") {
   }
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::json_test

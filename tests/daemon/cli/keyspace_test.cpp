@@ -6,7 +6,7 @@
 #include <doctest/doctest.h>
 
 // `quorumd keyspace` with scripted servers, and the keyspaces in `quorumd top`.
-namespace quorumd::tests {
+namespace quorumd::tests::keyspace_test {
 namespace {
 
 using namespace command_line;
@@ -150,4 +150,4 @@ TEST_CASE("top shows the rates of keyspaces only between two answers of the same
   CHECK(cli::keyspace_frame({}, before).empty());
 }
 
-} // namespace quorumd::tests
+} // namespace quorumd::tests::keyspace_test

@@ -6,7 +6,7 @@
 
 #include <sstream>
 
-namespace quorumd::cli {
+namespace quorumd::cli::latency_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -137,4 +137,4 @@ TEST_CASE("cropped lines") {
   CHECK(cropped("", 3).empty());
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::latency_test

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <string>
 
-namespace quorumd::cli {
+namespace quorumd::cli::manual_test {
 namespace {
 
 bool contains(const std::string& text, const std::string& what) {
@@ -62,4 +62,4 @@ TEST_CASE("exit codes are documented") {
   CHECK(contains(overview, ".TP\n" + std::to_string(code::corruption) + "\n.B status \\-\\-verify\n"));
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::manual_test

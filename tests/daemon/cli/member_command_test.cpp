@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 // `quorumd member` and `quorumd leader` with scripted servers.
-namespace quorumd::tests {
+namespace quorumd::tests::member_command_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -181,4 +181,4 @@ TEST_CASE("leader names the leader") {
   on_a_loop(shown);
 }
 
-} // namespace quorumd::tests
+} // namespace quorumd::tests::member_command_test

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::member_test {
 namespace {
 
 using words = std::vector<std::string>;
@@ -340,4 +340,4 @@ TEST_CASE("an address that a member names adds nothing to a command for pasting"
   CHECK(join_commands(add, m, "h:2379").front().starts_with(R"(quorumd serve --join 'h'\'';$(id)\x0a:1' --set )"));
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::member_test

@@ -8,7 +8,7 @@
 
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::output_test {
 namespace {
 
 std::vector<client::status_row> rows() {
@@ -251,4 +251,4 @@ TEST_CASE("progress bar") {
     CHECK(progress_bar::render("imported", 0.3, 123456, 99, columns).size() <= columns);
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::output_test

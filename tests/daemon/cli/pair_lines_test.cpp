@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::pair_lines_test {
 namespace {
 
 /// All pairs of a text that is fed in pieces of this size. The last string is the error, if there is one.
@@ -507,4 +507,4 @@ TEST_CASE("a row of nothing but separators is refused before it fills the memory
         std::vector<std::string>{"line 1: more than 65,536 columns"});
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::pair_lines_test

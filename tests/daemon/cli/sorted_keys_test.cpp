@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::sorted_keys_test {
 namespace {
 
 struct sample {
@@ -68,4 +68,4 @@ TEST_CASE("keys are sorted by each target") {
   check(kv::sort_target::mod, [](const sample& s) { return 100 - s.number; });
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::sorted_keys_test

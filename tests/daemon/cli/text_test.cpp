@@ -5,7 +5,7 @@
 #include <random>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::text_test {
 namespace {
 
 std::string escaped(std::string_view bytes) {
@@ -98,4 +98,4 @@ TEST_CASE("no control character of a key or a cell reaches the terminal") {
   CHECK(in_columns(cells) == "a\\x0ab  \\x1b[2J\nc\\t     d\n");
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::text_test

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::timing_table_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -76,4 +76,4 @@ TEST_CASE("a row's timing reaches the other members, and a reason of a later ver
   CHECK_FALSE(read.timing);
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::timing_table_test

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::cli {
+namespace quorumd::cli::txn_text_test {
 
 // All five targets and four relations, with quoted and plain numbers.
 TEST_CASE("compares") {
@@ -188,4 +188,4 @@ TEST_CASE("random transactions") {
   }
 }
 
-} // namespace quorumd::cli
+} // namespace quorumd::cli::txn_text_test

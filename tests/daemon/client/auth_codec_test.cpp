@@ -15,7 +15,7 @@
 #include <vector>
 
 // Users and permissions in the log, in snapshots, and in the client protocol.
-namespace quorumd::testing {
+namespace quorumd::testing::auth_codec_test {
 namespace {
 
 using namespace kv;
@@ -158,4 +158,4 @@ TEST_CASE("users in a snapshot come back as they were") {
   }
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::auth_codec_test

@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace quorumd::client {
+namespace quorumd::client::keyspaces_codec_test {
 namespace {
 
 keyspace_settings with_certificates(std::size_t count, std::size_t bytes) {
@@ -75,4 +75,4 @@ TEST_CASE("a reply with too many of the largest keyspace rows is cut and says so
   CHECK(got.more);
 }
 
-} // namespace quorumd::client
+} // namespace quorumd::client::keyspaces_codec_test

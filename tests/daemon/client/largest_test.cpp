@@ -12,7 +12,7 @@
 
 // Every decoder at its largest valid input. A decoder that visits a list too often fails only if that list is most of
 // its message. So each list is tried alone, with the smallest items too.
-namespace quorumd::testing {
+namespace quorumd::testing::largest_test {
 namespace {
 
 template <class Decoded>
@@ -242,4 +242,4 @@ TEST_CASE("largest: sections of a snapshot") {
   CHECK(kv::decode_snapshot_session(section_in(out)).value().kept.size() == kv::session_window);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::largest_test

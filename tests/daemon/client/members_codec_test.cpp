@@ -4,6 +4,8 @@
 
 #include <cstring>
 
+namespace members_codec_test {
+
 using namespace quorumd;
 using namespace quorumd::client;
 using namespace quorumd::kv;
@@ -97,3 +99,5 @@ TEST_CASE("answers about members are limited") {
   m.rows.emplace_back().match = log_index(number_max + 1);
   CHECK(heard(m).error().code() == codec_errc::number);
 }
+
+} // namespace members_codec_test

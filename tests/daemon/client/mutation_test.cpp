@@ -6,6 +6,8 @@
 
 #include <functional>
 
+namespace mutation_test {
+
 using namespace quorumd;
 using namespace quorumd::client;
 using namespace quorumd::kv;
@@ -137,3 +139,5 @@ TEST_CASE("garbage is refused") {
     CHECK(out.empty());
   }
 }
+
+} // namespace mutation_test

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+namespace protocol_test {
+
 using namespace quorumd;
 using namespace quorumd::client;
 using namespace quorumd::kv;
@@ -260,3 +262,5 @@ TEST_CASE("metrics are bounded") {
   CHECK(said.distributions.back().values.count() == 2);
   CHECK(said.distributions.back().name.size() == metric_name_max);
 }
+
+} // namespace protocol_test

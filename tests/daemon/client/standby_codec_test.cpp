@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-namespace quorumd::testing {
+namespace quorumd::testing::standby_codec_test {
 namespace {
 
 using namespace kv;
@@ -86,4 +86,4 @@ TEST_CASE("a standby's answer comes back as it was") {
   CHECK(same.keys == answer.keys);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::standby_codec_test

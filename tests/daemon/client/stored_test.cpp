@@ -7,6 +7,8 @@
 
 #include <cstring>
 
+namespace stored_test {
+
 using namespace quorumd;
 using namespace quorumd::client;
 using namespace quorumd::kv;
@@ -325,3 +327,5 @@ TEST_CASE("an unknown or truncated section is refused") {
   CHECK(refused([](bytes_of_block& b) { store_le<std::uint32_t>(b.data() + 4, 9); }) == codec_errc::malformed);
   CHECK(refused([](bytes_of_block& b) { b.resize(7); }) == codec_errc::malformed);
 }
+
+} // namespace stored_test

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <string>
 
-namespace quorumd::client {
+namespace quorumd::client::timetable_test {
 namespace {
 
 using namespace std::chrono;
@@ -74,4 +74,4 @@ TEST_CASE("timetable: each mistake is named") {
   CHECK(timetable_mistake(std::string(513, ' ')) == "a timetable has at most 512 bytes");
 }
 
-} // namespace quorumd::client
+} // namespace quorumd::client::timetable_test

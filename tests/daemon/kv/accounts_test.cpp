@@ -13,7 +13,7 @@
 #include <vector>
 
 // Users, roles, permissions and tokens as a part of the state. decision_test.cpp tests their effect.
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::accounts_test {
 namespace {
 
 std::string message_of(errc code) {
@@ -284,4 +284,4 @@ TEST_CASE("accounts: only members that know users are sent what concerns them") 
   CHECK(validate(auth_command{add_role{long_name}}).has_error());
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::accounts_test

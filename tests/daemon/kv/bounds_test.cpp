@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::bounds_test {
 namespace {
 
 std::string name(std::size_t n) {
@@ -198,4 +198,4 @@ TEST_CASE("an answer that nobody waits for is not made") {
   CHECK(answered.s.content_hash() == silent.s.content_hash());
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::bounds_test

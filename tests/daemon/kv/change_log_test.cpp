@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+namespace change_log_test {
+
 using namespace quorumd;
 using namespace quorumd::kv;
 
@@ -110,3 +112,5 @@ TEST_CASE("the log of changes knows each revision and sum, through gaps, undone 
     }
   }
 }
+
+} // namespace change_log_test

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::compaction_test {
 namespace {} // namespace
 
 // Compaction hides everything below its revision at once. The revision itself and all later ones stay readable.
@@ -327,4 +327,4 @@ TEST_CASE("a compaction keeps the versions that a slow read needs") {
   CHECK(std::all_of(found->kvs.begin(), found->kvs.end(), [](const auto& k) { return k.value == "old"; }));
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::compaction_test

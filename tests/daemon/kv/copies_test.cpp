@@ -8,7 +8,7 @@
 #include <random>
 #include <string>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::copies_test {
 namespace {
 
 constexpr std::string_view mark_of_c = "quorumd-link/mark/c/";
@@ -151,4 +151,4 @@ TEST_CASE("a digest depends on keys and values, and not on revisions") {
   CHECK(digest(one) != digest(other));
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::copies_test

@@ -10,7 +10,7 @@
 
 // Tests the one function that decides about rights, and commands, which are decided when they are applied. Each known
 // hole of etcd has a case.
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::decision_test {
 namespace {
 
 /// u reads and writes k..l, reads `one`, and writes `wo`; z is nobody's but root's.
@@ -205,4 +205,4 @@ TEST_CASE("sessions: nobody spends another one's, or hears what it was answered"
   CHECK(d.r(d.u, put{.key = "k1", .value = "next"}, call(2)) == "ok"); // it was not spent
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::decision_test

@@ -5,7 +5,7 @@
 
 #include <set>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::hash_test {
 
 // Snapshots contain the hashes, and members compare them. So they must have these values on every compiler, processor
 // and version of the library.
@@ -37,4 +37,4 @@ TEST_CASE("every part of a version counts") {
   add("ab", "c", 2, 3, 0, 1, 1);
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::hash_test

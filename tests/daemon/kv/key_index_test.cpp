@@ -5,6 +5,8 @@
 #include <deque>
 #include <string>
 
+namespace key_index_test {
+
 using namespace quorumd;
 using namespace quorumd::kv;
 
@@ -63,3 +65,5 @@ TEST_CASE("keys whose hashes begin alike are all found, and take little more mem
   CHECK(found_in(index, records) == records.size());
   CHECK(index.slots() < 4 * records.size());
 }
+
+} // namespace key_index_test

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::key_tree_test {
 namespace {
 
 /// The tree, and an ordered map that says whether each key is live.
@@ -132,4 +132,4 @@ TEST_CASE("the tree of keys takes and loses keys in order") {
   b.walk();
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::key_tree_test

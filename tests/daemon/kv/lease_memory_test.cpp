@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::lease_memory_test {
 
 // The memory of an ended lease is freed in small steps, but faster than large leases can end.
 TEST_CASE("large leases that are granted again and again leave little behind") {
@@ -31,4 +31,4 @@ TEST_CASE("large leases that are granted again and again leave little behind") {
   CHECK(m.s.leases().left_behind() == 0);
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::lease_memory_test

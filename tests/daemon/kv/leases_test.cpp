@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::leases_test {
 namespace {
 
 const std::string no_lease = error(errc::lease_not_found).message();
@@ -497,4 +497,4 @@ TEST_CASE("clients and leaders propose different commands for leases") {
   CHECK(needed_level(raise_level{lease_level}, {}) == session_level);
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::leases_test

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::model_test {
 namespace {
 
 // Neighbours, prefixes of each other, and extreme bytes, so that ranges overlap.
@@ -505,4 +505,4 @@ TEST_CASE("an answer is not read from a history that is gone, or has not come ye
   CHECK_FALSE(reads_for_answer(delete_range{.key = "a"}, reply{revision(3), put_reply{}}).has_value());
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::model_test

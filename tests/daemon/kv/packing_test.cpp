@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::packing_test {
 namespace {
 
 class value_source {
@@ -422,4 +422,4 @@ TEST_CASE("a member that loads a packed snapshot goes on packing like the one th
   }
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::packing_test

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::paging_test {
 namespace {
 
 std::size_t value_bytes(const key_value_view& kv) {
@@ -150,4 +150,4 @@ TEST_CASE("the ranges of a transaction share the room of its reply") {
   CHECK(shown(2) == "0+1");
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::paging_test

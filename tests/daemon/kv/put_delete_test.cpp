@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::put_delete_test {
 
 // An empty store is at revision 1.
 TEST_CASE("empty store") {
@@ -130,4 +130,4 @@ TEST_CASE("applied index") {
   CHECK(m.s.current() == revision(1));
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::put_delete_test

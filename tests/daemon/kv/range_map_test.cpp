@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::range_map_test {
 
 // Ranges are added and removed at random. A look-up finds the same ranges as a search of all, in the order of their
 // starts.
@@ -54,4 +54,4 @@ TEST_CASE("ranges at a key") {
   CHECK(m.empty());
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::range_map_test

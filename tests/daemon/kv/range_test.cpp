@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::range_test {
 namespace {
 
 /// a=3 created at revision 2, b=1 at 3, c=2 at 4 and changed at 5, d=0 at 6.
@@ -125,4 +125,4 @@ TEST_CASE("revision filters") {
         "r6 2/4 [b=1 c3 m3 v1, c=2 c4 m5 v2]");
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::range_test

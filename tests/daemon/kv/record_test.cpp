@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+namespace record_test {
+
 using namespace quorumd;
 using namespace quorumd::kv;
 
@@ -120,3 +122,5 @@ TEST_CASE("a key with many versions does not move them when it gets more") {
   while (n < 100'000) r->push(numbered(++n));
   CHECK(&(*r)[0] == first);
 }
+
+} // namespace record_test

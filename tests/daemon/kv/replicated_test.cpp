@@ -13,7 +13,7 @@
 // Members of different versions and builds apply the same log and must get the same state. The expected lines come from
 // the first version with sessions and leases. Only the words of errors may change: if a hash or a result differs, the
 // members of a mixed cluster would differ too.
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::replicated_test {
 namespace {
 
 /// The store after a snapshot and a restore.
@@ -168,4 +168,4 @@ TEST_CASE("a log leads to the same state in every version and build") {
     CHECK((i < came.size() ? came[i] : "") == (i < first.size() ? first[i] : ""));
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::replicated_test

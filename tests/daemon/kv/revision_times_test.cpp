@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::kv {
+namespace quorumd::kv::revision_times_test {
 
 TEST_CASE("a week of writes fits the table, and times blur by a fiftieth of their age at most") {
   constexpr unix_seconds week = 7 * 86'400;
@@ -45,4 +45,4 @@ TEST_CASE("single deletions add up to a mass deletion, and churn does not") {
   CHECK(t.mass_deletion(0, 999, at) == nullptr);
 }
 
-} // namespace quorumd::kv
+} // namespace quorumd::kv::revision_times_test

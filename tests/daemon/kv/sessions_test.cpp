@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::sessions_test {
 namespace {
 
 constexpr std::uint64_t minute = 60'000;
@@ -235,7 +235,7 @@ TEST_CASE("sessions go through a snapshot") {
         error(errc::key_not_found).message());
   CHECK(text(copy.apply(log_index(102), put{.key = "a", .value = "x"}, call_of(s, 4, 2))) == "r4: put");
 
-  const auto restored = test::copy(copy, {.without_sessions = true});
+  const auto restored = sessions_test::copy(copy, {.without_sessions = true});
   CHECK(restored->sessions().size() == 0);
   CHECK(restored->level() == session_level);
   CHECK(restored->content_hash() == restored->recompute_content_hash());
@@ -327,4 +327,4 @@ TEST_CASE("random sessions against a model") {
   }
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::sessions_test

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::snapshot_test {
 namespace {
 
 /// A record as text, with its own bytes: "k=v c2 m3 s0 v1".
@@ -364,4 +364,4 @@ TEST_CASE("a snapshot in progress still has a discarded value") {
   CHECK(drain(c) == history_records);
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::snapshot_test

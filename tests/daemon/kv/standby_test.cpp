@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::standby_test {
 namespace {
 
 using step_body = decltype(standby_step::what);
@@ -335,4 +335,4 @@ TEST_CASE("the level of standbys does not bring the stricter rights of keyspaces
   CHECK(m(auth_command{add_role{"r"}}) == "r1: done");
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::standby_test

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::kv {
+namespace quorumd::kv::timelines_test {
 namespace {
 
 ancestry::verdict verdict_of(const timelines& t, std::uint64_t id, std::uint64_t at, std::uint64_t current) {
@@ -52,4 +52,4 @@ TEST_CASE("only leaders that write fill the table, and a dropped timeline is not
   CHECK(verdict_of(t, 1, 5, 4000) == ancestry::verdict::foreign);
 }
 
-} // namespace quorumd::kv
+} // namespace quorumd::kv::timelines_test

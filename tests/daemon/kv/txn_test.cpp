@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::txn_test {
 namespace {
 
 /// Whether a transaction with only this compare succeeds.
@@ -184,4 +184,4 @@ TEST_CASE("nested compares are evaluated first") {
                {})) == "r3: yes {yes {no {deleted 1 []}}; no {put}}");
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::txn_test

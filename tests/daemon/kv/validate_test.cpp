@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::validate_test {
 namespace {
 
 /// The error of validate(), which apply() must return as well.
@@ -163,4 +163,4 @@ TEST_CASE("commands beyond the usual limits need their level, and then apply") {
   }
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::validate_test

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::watch_flow_test {
 namespace {
 
 /// Puts as one revision. The event of each value takes 100 bytes.
@@ -332,4 +332,4 @@ TEST_CASE("watches that resume far back do not each pay for the whole history") 
   }
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::watch_flow_test

@@ -18,7 +18,7 @@
 #include <variant>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::watch_model_test {
 namespace {
 
 constexpr std::array<std::string_view, 7> watched_keys{std::string_view("\0", 1), "a", "aa", "ab", "b", "c", "\xff"};
@@ -377,4 +377,4 @@ TEST_CASE("watchers get exactly the changes of history") {
   CHECK(events > 40'000);
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::watch_model_test

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::kv::test {
+namespace quorumd::kv::test::watch_test {
 namespace {
 
 std::unique_ptr<store> reloaded(store& s) {
@@ -247,4 +247,4 @@ TEST_CASE("watch a store that was reloaded") {
   CHECK(m.sink.take(3) == lines{"b=1 c4 m4 v1; c=1 c5 m5 v1; -b m5; d=1 c6 m6 v1 | 6", "e=1 c7 m7 v1 | 7"});
 }
 
-} // namespace quorumd::kv::test
+} // namespace quorumd::kv::test::watch_test

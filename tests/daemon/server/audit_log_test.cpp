@@ -11,6 +11,8 @@
 #include <string>
 #include <thread>
 
+namespace audit_log_test {
+
 using namespace std::chrono_literals;
 
 namespace {
@@ -148,3 +150,5 @@ TEST_CASE("audit log: the counts of omitted events are no flood themselves") {
   CHECK(moment.omitted() == 20);
   CHECK(moment.count("omit events") <= 2); // the first one, and one at the end
 }
+
+} // namespace audit_log_test

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorumd::daemon {
+namespace quorumd::daemon::charter_file_test {
 namespace {
 
 /// The mistakes in a good charter after one text in it was replaced. Its members begin in line 4, with four lines each.
@@ -68,4 +68,4 @@ TEST_CASE("a charter that no cluster can run is a mistake of the whole file") {
   CHECK(parse_charter("", "c.yaml").has_error());
 }
 
-} // namespace quorumd::daemon
+} // namespace quorumd::daemon::charter_file_test

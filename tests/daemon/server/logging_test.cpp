@@ -11,6 +11,8 @@
 #include <functional>
 #include <string>
 
+namespace logging_test {
+
 namespace {
 
 /// The bytes that the journal gets while the function runs.
@@ -71,3 +73,5 @@ TEST_CASE("log: in JSON, values become fields and forge none") {
   CHECK(line.substr(line.find(',')) ==
         R"(,"level":"warn","event":"e","msg":"\\x7b7} x )" + key + R"(,"n":7,"key":")" + key + "}\n");
 }
+
+} // namespace logging_test

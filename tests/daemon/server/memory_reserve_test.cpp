@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace memory_reserve_test {
+
 using quorumd::profile::memory_reserve;
 
 namespace {
@@ -29,3 +31,5 @@ TEST_CASE("free memory: a busy process keeps a reserve, and a calm one returns n
   CHECK(left_of(100 * mebibyte, mebibyte / 2) == mebibyte);
   CHECK(left_of(100 * mebibyte, 0) == mebibyte);
 }
+
+} // namespace memory_reserve_test

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+namespace open_files_test {
+
 using namespace quorumd;
 
 namespace {
@@ -72,3 +74,5 @@ TEST_CASE("the soft limit of open files is raised to the hard limit") {
   CHECK(now.rlim_cur == before.rlim_max);
   ::setrlimit(RLIMIT_NOFILE, &before);
 }
+
+} // namespace open_files_test

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+namespace reload_test {
+
 using namespace quorumd;
 using namespace std::chrono_literals;
 
@@ -66,3 +68,5 @@ TEST_CASE("a reload of a wrong configuration changes nothing") {
   CHECK(daemon::reload(current, again).refused);
   CHECK(current == in_force());
 }
+
+} // namespace reload_test

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+namespace repeat_filter_test {
+
 using quorumd::telemetry::repeat_filter;
 using namespace std::chrono_literals;
 
@@ -55,3 +57,5 @@ TEST_CASE("a stranger who invents subjects all the time gets three lines a minut
   CHECK(admitted >= 3 * 60);
   CHECK(admitted <= 3 * 60 + 64);
 }
+
+} // namespace repeat_filter_test

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace quorumd::daemon {
+namespace quorumd::daemon::routes_file_test {
 
 TEST_CASE("saved routes: every changed byte and every cut is noticed") {
   testing::memory_files disk;
@@ -49,4 +49,4 @@ TEST_CASE("saved routes: the format without a checksum is read") {
   CHECK(read_saved_routes(disk, "/d").value().at(node_id(5)).routes == row.routes);
 }
 
-} // namespace quorumd::daemon
+} // namespace quorumd::daemon::routes_file_test

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+namespace security_test {
+
 using namespace quorumd;
 
 namespace {
@@ -35,3 +37,5 @@ TEST_CASE("a port beyond this machine without TLS is a warning") {
   with_plain.back() = "listen.client_plain=127.0.0.1:2378";
   CHECK(exposed(with_plain).empty());
 }
+
+} // namespace security_test

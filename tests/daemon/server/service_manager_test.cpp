@@ -11,6 +11,8 @@
 #include <cstring>
 #include <string>
 
+namespace service_manager_test {
+
 using namespace std::chrono_literals;
 using quorumd::telemetry::service_manager;
 
@@ -115,3 +117,5 @@ TEST_CASE("a status cannot add an order for the service manager") {
   service_manager().status("a\nMAINPID=1");
   CHECK(systemd.next() == "STATUS=a\\x0aMAINPID=1");
 }
+
+} // namespace service_manager_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace cluster_checkers_test {
+
 using namespace quorumd;
 using namespace quorumd::sim;
 
@@ -125,3 +127,5 @@ TEST_CASE("acknowledgements: a write that is not in the committed log is found")
   CHECK_FALSE(c.acknowledged(2, 23).empty());
   CHECK_FALSE(c.committed(2, 24).empty());
 }
+
+} // namespace cluster_checkers_test

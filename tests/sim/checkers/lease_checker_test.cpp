@@ -4,6 +4,8 @@
 
 #include <chrono>
 
+namespace lease_checker_test {
+
 using namespace quorumd;
 using namespace quorumd::sim;
 using namespace std::chrono_literals;
@@ -64,3 +66,5 @@ TEST_CASE("leases: only existing leases end, and each is granted once") {
   CHECK(c.standing() == 0);
   CHECK_FALSE(c.ended(1, true, coro::time_point(13s)).empty());
 }
+
+} // namespace lease_checker_test

@@ -7,6 +7,8 @@
 
 #include <algorithm>
 
+namespace linearizability_test {
+
 using namespace quorumd::sim;
 
 namespace {
@@ -336,3 +338,5 @@ TEST_CASE("linearizability: generated histories pass, and one changed answer fai
     }
   }
 }
+
+} // namespace linearizability_test

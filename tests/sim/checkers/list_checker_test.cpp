@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace list_checker_test {
+
 using namespace quorumd::sim;
 
 namespace {
@@ -31,3 +33,5 @@ TEST_CASE("lists: exactly the keys at the revision are correct") {
   CHECK(listed(5, {newer, b}).contains("did not exist"));
   CHECK(listed(9, {}).contains("not committed"));
 }
+
+} // namespace list_checker_test

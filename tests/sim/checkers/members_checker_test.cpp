@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace members_checker_test {
+
 using namespace quorumd;
 using namespace quorumd::sim;
 
@@ -67,3 +69,5 @@ TEST_CASE("members: a snapshot has the members of its index, even if the log has
   CHECK(c.snapshot(log_index(7), four).empty());
   CHECK_FALSE(c.snapshot(log_index(6), four).empty());
 }
+
+} // namespace members_checker_test

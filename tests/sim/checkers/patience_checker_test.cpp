@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::sim {
+namespace quorumd::sim::patience_checker_test {
 
 using namespace std::chrono_literals;
 
@@ -23,4 +23,4 @@ TEST_CASE("the patience checker finds broken bounds, rare heartbeats and a quick
   CHECK(fine(300ms, 2min));
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::patience_checker_test

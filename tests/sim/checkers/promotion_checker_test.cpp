@@ -4,6 +4,8 @@
 
 #include <cstdint>
 
+namespace promotion_checker_test {
+
 using namespace quorumd;
 using namespace quorumd::sim;
 using namespace std::chrono_literals;
@@ -45,3 +47,5 @@ TEST_CASE("the leader waits for a learner that is late") {
   coro::time_point now(1h);
   CHECK(after(c, now, 60s, 700).empty());
 }
+
+} // namespace promotion_checker_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace service_checker_test {
+
 using namespace quorumd;
 using namespace quorumd::sim;
 using namespace std::chrono_literals;
@@ -80,3 +82,5 @@ TEST_CASE("without a majority no leader is expected") {
   CHECK(t.go_on(5s).empty());
   CHECK(t.checker.longest() == 0s);
 }
+
+} // namespace service_checker_test

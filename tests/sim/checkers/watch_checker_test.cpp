@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+namespace watch_checker_test {
+
 using namespace quorumd;
 using namespace quorumd::sim;
 
@@ -99,3 +101,5 @@ TEST_CASE("watching: only a watcher that needs compacted changes is cancelled") 
   CHECK(w.cancelled(5).empty());
   CHECK(w.next() == history_place{5, 0});
 }
+
+} // namespace watch_checker_test

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+namespace line_test {
+
 using quorumd::sim::etcd::repeated_key;
 
 TEST_CASE("JSON: a repeated key is found in any object") {
@@ -10,3 +12,5 @@ TEST_CASE("JSON: a repeated key is found in any object") {
   CHECK(repeated_key(R"({"a": {"b": 1}, "b": [{"a": "\"a\": 1"}, {"a": "b"}]})").empty());
   CHECK(repeated_key("{}").empty());
 }
+
+} // namespace line_test

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-namespace quorumd::sim {
+namespace quorumd::sim::weather_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -56,4 +56,4 @@ TEST_CASE("weather: the troubles of a machine follow each other, and do not depe
   }
 }
 
-} // namespace quorumd::sim
+} // namespace quorumd::sim::weather_test

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <string>
 
+namespace bounds_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -61,3 +63,5 @@ TEST_CASE("grpc: a revision beyond all possible ones is in the future, and the n
   CHECK(found.as<pb::TxnResponse>().responses(1).response_range().kvs_size() == 0);
   CHECK(s.goes_on());
 }
+
+} // namespace bounds_test

@@ -9,6 +9,8 @@
 #include <string>
 #include <utility>
 
+namespace downgrade_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -54,3 +56,5 @@ TEST_CASE("grpc: nothing is downgraded") {
     CHECK(a.text == std::string("unknown method ") + unknown + " for service " + of);
   }
 }
+
+} // namespace downgrade_test

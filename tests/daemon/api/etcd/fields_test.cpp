@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+namespace fields_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -357,3 +359,5 @@ TEST_CASE("auth: while it is off, nobody logs in") {
   CHECK(nobody.code == "9");
   CHECK(nobody.text == "etcdserver: authentication is not enabled");
 }
+
+} // namespace fields_test

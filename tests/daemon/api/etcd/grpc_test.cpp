@@ -7,6 +7,8 @@
 #include <thread>
 #include <vector>
 
+namespace grpc_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -456,3 +458,5 @@ TEST_CASE("grpc: health beyond limits.clients_max") {
   CHECK(refused.code == "14");
   CHECK(refused.text.contains("limits.clients_max"));
 }
+
+} // namespace grpc_test

@@ -9,7 +9,7 @@
 #include <vector>
 
 // Strangers and users without a role try to use up what all clients share.
-namespace quorumd::testing {
+namespace quorumd::testing::guests_test {
 namespace {
 
 etcdserverpb::WatchRequest watch_of_k() {
@@ -223,4 +223,4 @@ TEST_CASE("passwords: zero bytes count") {
   CHECK(r.try_log_in("moved", "secret").ok());
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::guests_test

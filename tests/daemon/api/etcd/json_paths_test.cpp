@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+namespace json_paths_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 using quorumd::api::etcd::find_json_method;
@@ -126,3 +128,5 @@ TEST_CASE("json: enumerators") {
   CHECK(filtered.http == "400");
   CHECK(filtered.body.contains("WatchCreateRequest_FilterType"));
 }
+
+} // namespace json_paths_test

@@ -16,6 +16,8 @@
 #include <string_view>
 #include <vector>
 
+namespace json_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 using namespace quorumd::api::etcd;
@@ -484,3 +486,5 @@ TEST_CASE("http: a client that never reads its answers is not read either") {
   json_client other(rig);
   CHECK(has(other.ask(200, "/v3/maintenance/status", "{}"), "3.5.33"));
 }
+
+} // namespace json_test

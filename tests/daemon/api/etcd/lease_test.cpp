@@ -14,6 +14,8 @@
 #include <string_view>
 #include <thread>
 
+namespace lease_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -355,3 +357,5 @@ TEST_CASE("lease: its keys are listed as far as the client's memory allows") {
   CHECK(refused.code == "8");
   CHECK(refused.text.contains("limits.client_queue_bytes_max"));
 }
+
+} // namespace lease_test

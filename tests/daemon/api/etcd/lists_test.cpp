@@ -13,6 +13,8 @@
 #include <thread>
 #include <vector>
 
+namespace lists_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -535,3 +537,5 @@ TEST_CASE("lists: a transaction of serializable ranges needs no leader") {
   t.mutable_failure(0)->mutable_request_range()->set_serializable(true);
   CHECK(c.call(txn_path, t).ok());
 }
+
+} // namespace lists_test

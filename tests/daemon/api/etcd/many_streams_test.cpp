@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+namespace many_streams_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -71,3 +73,5 @@ TEST_CASE("grpc: more calls at a time than a connection may have in work are all
   for (int i = 0; i < 500; ++i) REQUIRE(w.client.wait(all[static_cast<std::size_t>(i)]).ok());
   for (std::size_t i = 500; i < all.size(); ++i) REQUIRE(w.client.next<pb::WatchResponse>(all[i]).created());
 }
+
+} // namespace many_streams_test

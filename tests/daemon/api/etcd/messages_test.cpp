@@ -16,7 +16,7 @@
 #include <utility>
 
 // Translation of etcd's messages in both directions, without a connection.
-namespace quorumd::api::etcd {
+namespace quorumd::api::etcd::messages_test {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -203,4 +203,4 @@ TEST_CASE("grpc: the error for an unknown path") {
   CHECK(percent_encoded("50% \xc3\xa4\n") == "50%25 %C3%A4%0A");
 }
 
-} // namespace quorumd::api::etcd
+} // namespace quorumd::api::etcd::messages_test

@@ -17,6 +17,8 @@
 #include <string>
 #include <string_view>
 
+namespace multi_step_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -354,3 +356,5 @@ TEST_CASE("grpc health: checked and watched") {
   const std::int32_t there = watch(c, of_all);
   CHECK(c.next<health::HealthCheckResponse>(there).status() == health::HealthCheckResponse::NOT_SERVING);
 }
+
+} // namespace multi_step_test

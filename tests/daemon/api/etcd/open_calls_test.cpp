@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+namespace open_calls_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 using api::etcd::grpc_code;
@@ -237,3 +239,5 @@ TEST_CASE("open calls: a node that stops refuses the calls that wait for their t
   CHECK(ends(given_up).empty());
   CHECK(r.current() == before.next());
 }
+
+} // namespace open_calls_test

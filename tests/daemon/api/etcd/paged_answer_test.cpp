@@ -16,6 +16,8 @@
 #include <string_view>
 #include <vector>
 
+namespace paged_answer_test {
+
 using namespace quorumd;
 using namespace quorumd::api::etcd;
 namespace pb = etcdserverpb;
@@ -226,3 +228,5 @@ TEST_CASE("pages: an answer beyond what gRPC takes has its true length") {
   CHECK(bytes > answer_bytes_max);
   CHECK(answer_too_large(bytes).code == grpc_code::resource_exhausted);
 }
+
+} // namespace paged_answer_test

@@ -11,6 +11,8 @@
 #include <variant>
 #include <vector>
 
+namespace requests_test {
+
 using namespace quorumd;
 using quorumd::api::etcd::message_reader;
 using quorumd::sim::prng;
@@ -212,3 +214,5 @@ TEST_CASE("etcd: numbers, lengths and groups that protobuf accepts and refuses")
     CHECK((both(4, txn) == no_message) == (depth > 50));
   }
 }
+
+} // namespace requests_test

@@ -13,7 +13,7 @@
 #include <chrono>
 
 // Each caller tries every method of etcd's API. Callers without the right get etcd's error.
-namespace quorumd::testing {
+namespace quorumd::testing::rights_test {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -263,4 +263,4 @@ TEST_CASE("rights: leases are listed to those who may read their keys") {
   CHECK(listed(r.none) == 0);
 }
 
-} // namespace quorumd::testing
+} // namespace quorumd::testing::rights_test

@@ -13,6 +13,8 @@
 #include <string>
 #include <string_view>
 
+namespace transport_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -187,3 +189,5 @@ TEST_CASE("transport: a deadline in JSON") {
   CHECK(said.starts_with("HTTP/1.1 503 "));
   CHECK(std::chrono::steady_clock::now() - began < 30s);
 }
+
+} // namespace transport_test

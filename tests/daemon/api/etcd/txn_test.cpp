@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+namespace txn_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -57,3 +59,5 @@ TEST_CASE("txn: more than an entry of the log holds") {
   CHECK(refused.text == "etcdserver: request is too large");
   CHECK(c.call(txn_call, nested(16, 2, std::string(80, 'k'))).ok());
 }
+
+} // namespace txn_test

@@ -15,6 +15,8 @@
 #include <string>
 #include <vector>
 
+namespace watch_memory_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -147,3 +149,5 @@ TEST_CASE("watch: a client that pauses and holds little outlasts those that hold
   w.client.open_window(paused, 1 << 20);
   CHECK(w.next(paused).created());
 }
+
+} // namespace watch_memory_test

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+namespace watch_parts_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -173,3 +175,5 @@ TEST_CASE("watch: a revision that is larger than the memory for one response") {
   CHECK(text(w.ask(s, create("k", "l", 11))) == "2 created |11"); // as clients do after a compaction
   CHECK(text(w.next(s)) == "2 k1=x@11 |11");
 }
+
+} // namespace watch_parts_test

@@ -11,6 +11,8 @@
 #include <thread>
 #include <vector>
 
+namespace watch_test {
+
 using namespace quorumd;
 using namespace quorumd::testing;
 namespace pb = etcdserverpb;
@@ -299,3 +301,5 @@ TEST_CASE("watch: without memory it waits, and goes on when other clients have r
   others.clear();
   CHECK(w.next(s).events_size() == 1);
 }
+
+} // namespace watch_test

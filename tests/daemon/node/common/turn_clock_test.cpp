@@ -6,7 +6,7 @@
 
 #include <chrono>
 
-namespace quorumd::node {
+namespace quorumd::node::turn_clock_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -94,4 +94,4 @@ TEST_CASE("turn clock: a turn that comes earlier saves the wake-up that was plan
   CHECK_FALSE(r.wakes_in(1h));
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::turn_clock_test

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::node {
+namespace quorumd::node::groups_test {
 namespace {
 
 std::vector<node_id> ids_of(std::initializer_list<std::uint64_t> numbers) {
@@ -104,4 +104,4 @@ TEST_CASE("groups: an answer without a group goes to the group that asked") {
 
 } // namespace
 
-} // namespace quorumd::node
+} // namespace quorumd::node::groups_test

@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::batch_merger_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -80,4 +80,4 @@ TEST_CASE("batch rhythm: a next batch is expected only after two that came close
   CHECK(r.next_by() < start);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::batch_merger_test

@@ -5,7 +5,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::node {
+namespace quorumd::node::cluster_calendar_test {
 namespace {
 
 /// Its clock is an hour ahead of those of the two other members.
@@ -128,4 +128,4 @@ TEST_CASE_FIXTURE(wrong_member, "a member learns the time from answers that arri
   CHECK(time.latest_ms - (right + 2000) < 10);
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::cluster_calendar_test

@@ -1,7 +1,7 @@
 #include "tests/daemon/node/group/group_rig.hpp"
 
 // A group and its keyspace work with another ordering than Raft.
-namespace quorumd::node::test {
+namespace quorumd::node::test::group_test {
 
 TEST_CASE("group: writes and reads are answered in the order that the ordering commits") {
   group_rig r;
@@ -30,4 +30,4 @@ TEST_CASE("group: at its end every request that waits is answered, and new ones 
   CHECK(r.client.heard() == answers{failure(3, request_errc::shutting_down), failure(4, request_errc::shutting_down)});
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::group_test

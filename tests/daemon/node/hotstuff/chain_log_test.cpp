@@ -6,7 +6,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::node {
+namespace quorumd::node::chain_log_test {
 
 TEST_CASE("the log continues in an earlier epoch than the one that an interrupted write has recorded") {
   namespace rig = storage::test;
@@ -32,4 +32,4 @@ TEST_CASE("the log continues in an earlier epoch than the one that an interrupte
   CHECK(after.done.persisted.contains(chain_group));
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::chain_log_test

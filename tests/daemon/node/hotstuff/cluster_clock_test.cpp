@@ -11,7 +11,7 @@
 #include <span>
 #include <vector>
 
-namespace quorumd::test {
+namespace quorumd::test::cluster_clock_test {
 namespace {
 
 constexpr std::uint64_t right_ms = 1'000'000'000;
@@ -106,4 +106,4 @@ TEST_CASE("a right calendar stays") {
   CHECK(r.clock.now_ms() == r.calendar_ms);
 }
 
-} // namespace quorumd::test
+} // namespace quorumd::test::cluster_clock_test

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::test {
+namespace quorumd::test::content_digest_test {
 namespace {
 
 kv::session_record digested_session() {
@@ -129,4 +129,4 @@ TEST_CASE("a flipped bit changes the digest of level 9 exactly if it changes a v
   CHECK(other_encodings > 100);
 }
 
-} // namespace quorumd::test
+} // namespace quorumd::test::content_digest_test

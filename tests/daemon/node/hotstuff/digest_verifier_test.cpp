@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::test {
+namespace quorumd::test::digest_verifier_test {
 
 TEST_CASE("the digest verifier accepts only the reported content, and only a later state") {
   ledger::charter first = toy_charter();
@@ -73,4 +73,4 @@ TEST_CASE("a file with the right digest replaces a damaged snapshot only if it l
   CHECK(objection("/forged").contains("no state in front"));
 }
 
-} // namespace quorumd::test
+} // namespace quorumd::test::digest_verifier_test

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace quorumd::node {
+namespace quorumd::node::health_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -111,4 +111,4 @@ TEST_CASE("health: the median names the wrong clock, and a slow answer is no ske
   CHECK(clocks.from_median(node_id(1), 25'000, health_start + 5s).at(node_id(1)) == -30'000);
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::health_test

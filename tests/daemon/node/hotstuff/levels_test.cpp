@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-namespace quorumd::test {
+namespace quorumd::test::levels_test {
 namespace {
 
 /// The same commands on every platform. Braces fix the order of the draws.
@@ -166,4 +166,4 @@ TEST_CASE("the limits that the fixed workload does not reach never change") {
   CHECK(ledger::batch_commands_max == 8192);
 }
 
-} // namespace quorumd::test
+} // namespace quorumd::test::levels_test

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace quorumd::node {
+namespace quorumd::node::member_key_test {
 namespace {
 
 using tls::ed25519_key;
@@ -111,4 +111,4 @@ TEST_CASE("OpenSSL accepts a member's signatures, and a member refuses each flip
   }
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::member_key_test

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::test {
+namespace quorumd::test::member_rules_test {
 namespace {
 
 constexpr std::size_t a = 0;
@@ -390,4 +390,4 @@ TEST_CASE("a snapshot whose header names another block than its content is refus
   CHECK_FALSE(r.member.load_as(node::plain_mark(2, 2)).has_value());
 }
 
-} // namespace quorumd::test
+} // namespace quorumd::test::member_rules_test

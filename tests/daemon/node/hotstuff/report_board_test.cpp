@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <deque>
 
-namespace quorumd::node {
+namespace quorumd::node::report_board_test {
 namespace {
 
 using hotstuff::block_height;
@@ -106,4 +106,4 @@ TEST_CASE_FIXTURE(board_rig, "a member is corrupt if more than a third report an
   CHECK(board.judge(members, {}, with_snapshot(10, 2, 333).snapshot) == verdict::unknown);
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::report_board_test

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::keyspace_set_test {
 namespace {
 
 using client::keyspace_action;
@@ -225,4 +225,4 @@ TEST_CASE("keyspaces: a snapshot has all of them as they were when it began") {
   CHECK(state->tenants[2].id == green);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::keyspace_set_test

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+namespace consistency_test {
+
 using namespace quorumd;
 
 namespace {
@@ -81,3 +83,5 @@ TEST_CASE("the majority is one of the voters with data") {
   CHECK_FALSE(few.majority);
   CHECK_FALSE(judge({a, b, silent(member("c", 1)), silent(member("d", 1))}).majority);
 }
+
+} // namespace consistency_test

@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::log_driver_test {
 namespace {
 
 /// A follower whose log writes when the test says so.
@@ -97,4 +97,4 @@ TEST_CASE("witness: commands are taken out of its appends, and nothing else") {
   }
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::log_driver_test

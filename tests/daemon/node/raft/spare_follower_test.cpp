@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::spare_follower_test {
 
 namespace {
 
@@ -64,4 +64,4 @@ TEST_CASE("spare follower: a large or a rare entry does not wait") {
   CHECK_FALSE(r.arrives());
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::spare_follower_test

@@ -9,7 +9,7 @@
 #include <chrono>
 #include <cstdint>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::memory_budget_test {
 namespace {
 
 struct budget_rig {
@@ -131,4 +131,4 @@ TEST_CASE("memory budget: a full heap first takes history, then delays puts, and
   CHECK_FALSE(r.budget.must_wait(0));
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::memory_budget_test

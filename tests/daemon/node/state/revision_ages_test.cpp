@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <chrono>
 
+namespace revision_ages_test {
+
 using namespace quorumd;
 using namespace std::chrono_literals;
 
@@ -72,3 +74,5 @@ TEST_CASE("the number of samples is limited, however the time changes") {
   CHECK(ages.size() == 0);
   CHECK_FALSE(ages.at(moment(std::chrono::milliseconds(now))).has_value());
 }
+
+} // namespace revision_ages_test

@@ -10,6 +10,8 @@
 #include <optional>
 #include <string>
 
+namespace revision_pins_test {
+
 using namespace quorumd;
 using namespace std::chrono_literals;
 
@@ -183,3 +185,5 @@ TEST_CASE("the revision of an answer stays readable until its last page") {
   CHECK_FALSE(pins.has_answers());
   CHECK(r.read(then) == "none");
 }
+
+} // namespace revision_pins_test

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::store_quota_test {
 namespace {
 
 struct quota_rig : state_world {
@@ -64,4 +64,4 @@ TEST_CASE("store quota: history delays a put, but refuses none and raises no ala
   CHECK_FALSE(r.quota.is_nearly_used());
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::store_quota_test

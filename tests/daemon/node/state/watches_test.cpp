@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::watches_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -63,4 +63,4 @@ TEST_CASE("watches: only clients that need a leader hear that there is none") {
   all.forget(other);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::watches_test

@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::node {
+namespace quorumd::node::stage_recorder_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -241,4 +241,4 @@ TEST_CASE("the stages of a read") {
 }
 
 } // namespace
-} // namespace quorumd::node
+} // namespace quorumd::node::stage_recorder_test

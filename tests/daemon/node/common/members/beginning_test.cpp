@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node {
+namespace quorumd::node::beginning_test {
 namespace {
 
 wire::member member_of(std::uint64_t id, bool witness = false) {
@@ -72,4 +72,4 @@ TEST_CASE("the first change of the members shows the members before it") {
   CHECK(learner->members.learners.empty());
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::beginning_test

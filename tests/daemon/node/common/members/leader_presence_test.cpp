@@ -4,6 +4,8 @@
 
 #include <chrono>
 
+namespace leader_presence_test {
+
 using namespace quorumd;
 using namespace std::chrono_literals;
 
@@ -21,3 +23,5 @@ TEST_CASE("a leader is missed after three election timeouts, but three seconds a
     CHECK_FALSE(p.missed(start + 24h));
   }
 }
+
+} // namespace leader_presence_test

@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+namespace membership_test {
+
 using namespace quorumd;
 using node::membership;
 
@@ -248,3 +250,5 @@ TEST_CASE("a member's record is written completely or not at all") {
           }).contains("a member's record has room for its texts"));
   }
 }
+
+} // namespace membership_test

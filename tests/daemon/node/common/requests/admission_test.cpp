@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::admission_test {
 namespace {
 
 struct member_sink final : reply_sink {
@@ -58,4 +58,4 @@ TEST_CASE("admission: a witness answers only what needs no data") {
   CHECK_FALSE(a.objection_to(read_request{.needs_data = false}));
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::admission_test

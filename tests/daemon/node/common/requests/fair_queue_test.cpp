@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+namespace fair_queue_test {
+
 using namespace quorumd;
 using node::fair_queue;
 using node::read_request;
@@ -228,3 +230,5 @@ TEST_CASE("cancelled requests are removed wherever they wait") {
   CHECK(serve(q, 10, 1) == std::map<std::uint32_t, int>{{1, 2}, {2, 1}});
   CHECK(q.empty());
 }
+
+} // namespace fair_queue_test

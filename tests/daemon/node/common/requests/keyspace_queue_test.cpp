@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::keyspace_queue_test {
 namespace {
 
 write_request request_of(std::uint64_t keyspace, std::uint32_t client) {
@@ -45,4 +45,4 @@ TEST_CASE("keyspace_queue: a keyspace that must wait holds no other one up") {
   CHECK(q.next() == nullptr);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::keyspace_queue_test

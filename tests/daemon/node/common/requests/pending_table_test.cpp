@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+namespace pending_table_test {
+
 using namespace quorumd;
 using node::pending_table;
 using node::request_errc;
@@ -95,3 +97,5 @@ TEST_CASE("the table keeps its order through growth and reuse") {
   CHECK(t.failed.size() == 200 * 20);
   CHECK(t.pending.size() == 0);
 }
+
+} // namespace pending_table_test

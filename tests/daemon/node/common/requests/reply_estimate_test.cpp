@@ -6,6 +6,8 @@
 
 #include <string>
 
+namespace reply_estimate_test {
+
 using namespace quorumd;
 using node::estimate_reply;
 
@@ -66,3 +68,5 @@ TEST_CASE("a transaction's reply is estimated from its more expensive list") {
   quiet.success = {count, kv::operation{kv::put{.key = "k", .value = "v"}}};
   CHECK_FALSE(node::answers_much(kv::command(quiet)));
 }
+
+} // namespace reply_estimate_test

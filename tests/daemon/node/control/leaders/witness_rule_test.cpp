@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::node {
+namespace quorumd::node::witness_rule_test {
 
 TEST_CASE("a group leaves the witness to the leader of group 1, but not for ever") {
   const node_id self(1);
@@ -43,4 +43,4 @@ TEST_CASE("a group leaves the witness to the leader of group 1, but not for ever
   }
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::witness_rule_test

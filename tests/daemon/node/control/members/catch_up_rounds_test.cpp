@@ -6,7 +6,7 @@
 #include <chrono>
 #include <cstdint>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::catch_up_rounds_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -76,4 +76,4 @@ TEST_CASE("a learner that stops or loses its disk has not caught up any more") {
   }
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::catch_up_rounds_test

@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::member_memory_test {
 
 TEST_CASE("member memory: the smallest voter with data sets the capacity") {
   memory_budget budget;
@@ -89,4 +89,4 @@ TEST_CASE("member memory: a voter that is short of memory stops the puts while i
   CHECK_FALSE(budget.must_wait(0));
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::member_memory_test

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::member_traits_test {
 
 TEST_CASE("a timetable needs known time zones, and a member that can lead") {
   member_record record;
@@ -56,4 +56,4 @@ TEST_CASE("a member has its usual priority outside its timetable, and if the tim
   CHECK(p.of(n1, hours(8)) == 10);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::member_traits_test

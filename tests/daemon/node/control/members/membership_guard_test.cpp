@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::membership_guard_test {
 namespace {
 
 struct guard_rig : members_world {
@@ -52,4 +52,4 @@ TEST_CASE("membership guard: a node that has a leader is a member, whatever a st
   CHECK_FALSE(r.guard.is_removed());
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::membership_guard_test

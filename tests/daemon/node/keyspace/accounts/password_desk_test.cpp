@@ -3,7 +3,7 @@
 
 #include <deque>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::password_desk_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -151,4 +151,4 @@ TEST_CASE("tokens: the renewal of a lease counts as a use") {
   CHECK(r.accounts.guard().take_used_tokens().contains("digest"));
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::password_desk_test

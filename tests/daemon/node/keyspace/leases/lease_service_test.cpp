@@ -5,7 +5,7 @@
 #include <chrono>
 #include <optional>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::lease_service_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -157,4 +157,4 @@ TEST_CASE("lease service: waiting questions end at their deadline, or with the n
   CHECK(r.client.heard() == answers{failure(2, request_errc::shutting_down)});
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::lease_service_test

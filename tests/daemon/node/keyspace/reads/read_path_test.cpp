@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::read_path_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -154,4 +154,4 @@ TEST_CASE("read path: every waiting read is answered at the end") {
   CHECK(r.reads.size() == 0);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::read_path_test

@@ -5,6 +5,8 @@
 
 #include <vector>
 
+namespace read_queue_test {
+
 using namespace quorumd;
 using node::read_queue;
 using node::request_errc;
@@ -138,3 +140,5 @@ TEST_CASE("the time of a read's request shows how old the state can be") {
   q.reads.answered(q.ask(at(50)), std::nullopt, log_index(9));
   CHECK_FALSE(q.reads.has_all_since(at(21)));
 }
+
+} // namespace read_queue_test

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+namespace read_server_test {
+
 using namespace quorumd;
 using node::read_request;
 using node::read_server;
@@ -165,3 +167,5 @@ TEST_CASE("a cancelled read frees its place") {
   r.reads.clear(request_errc::shutting_down);
   CHECK(r.failed.size() == clients.size());
 }
+
+} // namespace read_server_test

@@ -5,7 +5,7 @@
 
 #include <chrono>
 
-namespace quorumd::node {
+namespace quorumd::node::tenant_allowance_test {
 
 TEST_CASE("a keyspace's sessions count against its quota from their admission on, unless they are lost") {
   const auto store = new_tenant_store({}, {.name = "blue", .settings = {.quota_bytes = client::keyspace_quota_least}});
@@ -25,4 +25,4 @@ TEST_CASE("a keyspace's sessions count against its quota from their admission on
   CHECK(admitted() == 31);
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::tenant_allowance_test

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::upkeep_test {
 namespace {
 using namespace std::chrono_literals;
 } // namespace
@@ -229,4 +229,4 @@ TEST_CASE("history limits: a member that is short of memory retains nothing for 
   CHECK(store.held_bytes() == store.bytes());
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::upkeep_test

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::apply_lag_test {
 
 using namespace std::chrono_literals;
 
@@ -29,4 +29,4 @@ TEST_CASE("apply lag: a member lags only if an entry waits long, however many wa
   CHECK(!lag.lags());
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::apply_lag_test

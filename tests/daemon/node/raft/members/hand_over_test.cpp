@@ -6,7 +6,7 @@
 #include <chrono>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::hand_over_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -32,4 +32,4 @@ TEST_CASE("each successor has its time, and is not asked again after that") {
   CHECK(h.next(first_asked + 4s, first_but) == node_id());
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::hand_over_test

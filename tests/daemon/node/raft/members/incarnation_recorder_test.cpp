@@ -4,7 +4,7 @@
 
 #include <map>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::incarnation_recorder_test {
 
 // The first data directory of a member counts: a wiped one may have forgotten votes.
 TEST_CASE("incarnation recorder: records the first data directory of each connected member") {
@@ -28,4 +28,4 @@ TEST_CASE("incarnation recorder: records the first data directory of each connec
   CHECK(r.core.last_index() == before + 2);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::incarnation_recorder_test

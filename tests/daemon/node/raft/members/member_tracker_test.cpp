@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::member_tracker_test {
 namespace {
 
 struct tracker_rig : members_world {
@@ -63,4 +63,4 @@ TEST_CASE("member admin: a committed change succeeds although a snapshot and an 
   CHECK(outcome == request_errc::none);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::member_tracker_test

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::snapshot_service_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -179,4 +179,4 @@ TEST_CASE("snapshots: a corrupt state is neither taken nor sent") {
   CHECK(m.world.transport.take<wire::snapshot_chunk>().empty());
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::snapshot_service_test

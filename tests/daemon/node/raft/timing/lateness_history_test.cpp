@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace quorumd::node {
+namespace quorumd::node::lateness_history_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -73,4 +73,4 @@ TEST_CASE("lateness: the report counts the alarms of other timeouts, up to one t
   CHECK(l.history.report().observed == 17s);
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::lateness_history_test

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace quorumd::node {
+namespace quorumd::node::patience_controller_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -53,4 +53,4 @@ TEST_CASE("patience: a false election doubles it for an hour, also for the next 
   CHECK(p.aim(0s, 1min) == 540ms);
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::patience_controller_test

@@ -4,7 +4,7 @@
 
 #include <array>
 
-namespace quorumd::node {
+namespace quorumd::node::timing_estimator_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -160,4 +160,4 @@ TEST_CASE("estimator: a leader also measures the answers of its followers") {
   CHECK(l.e.patience() == 450ms);
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::timing_estimator_test

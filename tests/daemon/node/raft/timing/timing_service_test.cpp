@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::timing_service_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -66,4 +66,4 @@ TEST_CASE("timing: with fixed timing, the stream waits for the configured timeou
   CHECK(f.told_patience() == 0s);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::timing_service_test

@@ -2,7 +2,7 @@
 
 #include "tests/daemon/node/node_world.hpp"
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::forward_replies_test {
 
 // The member that asked holds the answer until it has applied that index.
 TEST_CASE("forward_replies: a former leader passes on the new leader's index, not its own") {
@@ -22,4 +22,4 @@ TEST_CASE("forward_replies: a former leader passes on the new leader's index, no
   CHECK(passed_on.applied_term == term(5));
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::forward_replies_test

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::forwarder_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -121,4 +121,4 @@ TEST_CASE("forwarder: everything is answered at the end") {
   CHECK(r.forwards.size() == 0);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::forwarder_test

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::write_path_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -430,4 +430,4 @@ TEST_CASE("write path: writes that the core refuses wait, and keep their order")
   CHECK(r.client.heard() == answers{"wrote 1", "wrote 2"});
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::write_path_test

@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 // Data directories of the first version (tests/cluster/fixtures), on a disk in memory that stops at every step.
-namespace quorumd::node {
+namespace quorumd::node::directory_upgrade_test {
 namespace {
 
 using testing::memory_files;
@@ -178,4 +178,4 @@ TEST_CASE("a command of the first version keeps its effect, however large its an
   }
 }
 
-} // namespace quorumd::node
+} // namespace quorumd::node::directory_upgrade_test

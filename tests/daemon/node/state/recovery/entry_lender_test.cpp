@@ -3,7 +3,7 @@
 #include "tests/consensus/storage/wal_rig.hpp"
 #include "tests/daemon/node/node_world.hpp"
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::entry_lender_test {
 
 TEST_CASE("entry lender: sends the entry, or says why it cannot, one at a time for each member") {
   testing::memory_files disk;
@@ -40,4 +40,4 @@ TEST_CASE("entry lender: sends the entry, or says why it cannot, one at a time f
   CHECK(got[0].index == log_index(4));
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::entry_lender_test

@@ -16,6 +16,8 @@
 #include <string>
 #include <vector>
 
+namespace peer_fetcher_test {
+
 using namespace quorumd;
 using namespace std::chrono_literals;
 
@@ -224,3 +226,5 @@ TEST_CASE("a snapshot is asked for again if its sender breaks off without a word
   REQUIRE_MESSAGE(fetched.has_value(), fetched.error().message());
   CHECK(std::ranges::equal(b.files.contents(path), its_files.contents(path)));
 }
+
+} // namespace peer_fetcher_test

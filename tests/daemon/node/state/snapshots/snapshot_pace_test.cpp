@@ -7,7 +7,7 @@
 
 #include <chrono>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::snapshot_pace_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -95,4 +95,4 @@ TEST_CASE("a snapshot keeps to its rate") {
   CHECK(w.pause_after(2s) == 0ms);
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::snapshot_pace_test

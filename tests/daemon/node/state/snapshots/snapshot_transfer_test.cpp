@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace quorumd::node::test {
+namespace quorumd::node::test::snapshot_transfer_test {
 namespace {
 
 /// Another member's snapshot of 100 keys, and the empty disk that receives it.
@@ -100,4 +100,4 @@ TEST_CASE("snapshot transfer: a crash at any step leaves the whole snapshot or n
   }
 }
 
-} // namespace quorumd::node::test
+} // namespace quorumd::node::test::snapshot_transfer_test
