@@ -14,7 +14,7 @@ option(QUORUMD_COUNT "Count the branches that a run of the simulator takes (clan
 option(QUORUMD_TESTS "Build the tests and the simulator" OFF)
 option(QUORUMD_MUTANTS "The sources are the copy with deliberate bugs that ./dev test --mutants makes" OFF)
 option(QUORUMD_QUICK "Optimize less, which nearly halves the time of a build" OFF)
-option(QUORUMD_COLD "Do not optimize cold code such as the command line, and omit line tables" OFF)
+option(QUORUMD_COLD "Optimize fully only the path of requests (cmake/bundles.cmake), and omit line tables" OFF)
 set(QUORUMD_PROFILE "" CACHE STRING "record, or the file of a profile to optimize for, or empty (clang only)")
 set(QUORUMD_SANITIZE "" CACHE STRING "asan (AddressSanitizer with UndefinedBehaviorSanitizer), tsan, or empty")
 
