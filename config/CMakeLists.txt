@@ -7,6 +7,6 @@ quorumd_library(config
           utf8.cpp variables.cpp yaml_tree.cpp etcd_flags.cpp etcd_settings.cpp
           etcd_addresses.cpp etcd_security.cpp etcd_translation.cpp etcd_words.cpp host_limits.cpp
   HOT utf8.cpp
-  USES quorumd_types quorumd_coro Boost::headers yaml-cpp)
+  USES quorumd_types quorumd_coro quorumd_uri Boost::headers yaml-cpp)
 quorumd_links(config absl::strings absl::time)
 add_subdirectory(phrases)

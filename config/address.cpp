@@ -3,6 +3,7 @@
 #include "config/config.hpp"
 #include "config/values.hpp"
 #include "consensus/types/number.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_replace.h>
@@ -148,18 +149,21 @@ std::string url::text() const {
 }
 
 boost::system::result<url, bad_address> parse_url(std::string_view text) {
-  const std::string scheme = absl::AsciiStrToLower(std::string(text.substr(0, text.find(':'))));
-  std::string_view rest = text.substr(scheme.size());
-  const bool is_socket = (scheme == "unix" || scheme == "unixs") && rest.starts_with(":/");
-  if (!is_socket && ((scheme != "http" && scheme != "https") || !rest.starts_with("://")))
+  const auto parts = uri::parse(text);
+  const std::string scheme = parts ? absl::AsciiStrToLower(std::string(parts->scheme)) : "";
+  const bool is_socket = scheme == "unix" || scheme == "unixs";
+  if (!is_socket && scheme != "http" && scheme != "https")
     return bad_address("expected http://HOST:PORT, https://HOST:PORT, unix://PATH or unixs://PATH, got " +
                        in_quotes(text));
-  rest.remove_prefix(rest.starts_with("://") ? 3 : 1);
-  if (!is_socket && rest.ends_with('/')) rest.remove_suffix(1);
-  if (!is_socket && rest.contains('/')) return bad_address("expected a URL without a path, got " + in_quotes(text));
-  const std::string place =
-      is_socket ? std::string(rest) : absl::StrReplaceAll(std::string(rest), {{"%25", "%"}}); // RFC 6874
-  const auto at = parse_place((is_socket ? "unix://" : rest.starts_with(':') ? "0.0.0.0" : "") + place);
+  if (!is_socket && parts->path.size() > 1) return bad_address("expected a URL without a path, got " + in_quotes(text));
+  std::string place(parts->authority);
+  if (is_socket)
+    place.insert(0, "unix://").append(parts->path);
+  else if (place.starts_with(':'))
+    place.insert(0, "0.0.0.0");
+  else
+    absl::StrReplaceAll({{"%25", "%"}}, &place); // RFC 6874
+  const auto at = parse_place(place);
   if (!at) return at.error();
   return url{*at, scheme.ends_with('s')};
 }

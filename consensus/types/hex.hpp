@@ -1,7 +1,5 @@
 #pragma once
 
-#include "consensus/types/number.hpp"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -30,17 +28,6 @@ template <class Bytes = std::string>
   Bytes out(text.size() / 2, typename Bytes::value_type());
   if (!decode_hex(text, std::as_writable_bytes(std::span(out)))) return std::nullopt;
   return out;
-}
-
-/// Appends `%HH`.
-inline void append_percent_escape(std::string& out, std::uint8_t byte) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  out += {'%', digits[byte >> 4], digits[byte & 15]};
-}
-
-/// Parses exactly two digits, in either case.
-[[nodiscard]] inline std::optional<std::uint8_t> byte_of_hex(std::string_view text) {
-  return text.size() == 2 ? parse_number<std::uint8_t>(text, 16) : std::nullopt;
 }
 
 } // namespace quorumd

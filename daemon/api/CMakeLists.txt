@@ -33,6 +33,6 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
 quorumd_library(api
   SOURCES ${sources}
   USES quorumd_health quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
-       quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace quorumd_marks quorumd_ledger quorumd_tls quorumd_node_state
+       quorumd_wire quorumd_http1 quorumd_uri quorumd_http2 quorumd_node_keyspace quorumd_marks quorumd_ledger quorumd_tls quorumd_node_state
        quorumd_node_common quorumd_protocol quorumd_receipt)
 quorumd_links(api quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)

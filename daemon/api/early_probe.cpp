@@ -6,6 +6,7 @@
 #include "wire/byte_buffer.hpp"
 #include "wire/http1/server.hpp"
 #include "wire/http2/multiplexer.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <array>
 #include <cstddef>
@@ -20,7 +21,7 @@ namespace {
 constexpr std::size_t probe_bytes_max = std::size_t{64} * 1024;
 
 http_response early_response(std::string_view target) {
-  const std::string_view path = target.substr(0, target.find('?'));
+  const std::string_view path = uri::target_of(target).path;
   if (path == "/livez") return {200, "text/plain", "ok"};
   if (path == "/health")
     return {503, "application/json", R"({"health":"false","reason":"this node waits to join its cluster"})"};

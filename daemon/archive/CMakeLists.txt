@@ -9,7 +9,7 @@ quorumd_library(archive
           packing/age_keys.cpp packing/age_text.cpp packing/masked_files.cpp packing/packing.cpp
           stores/directory_store.cpp stores/http_client.cpp stores/s3_account.cpp
           stores/s3_store.cpp
-  USES quorumd_types quorumd_coro quorumd_storage quorumd_kv quorumd_kv_codec quorumd_wire quorumd_tls quorumd_protocol
+  USES quorumd_types quorumd_coro quorumd_storage quorumd_kv quorumd_kv_codec quorumd_wire quorumd_uri quorumd_tls quorumd_protocol
        quorumd_client quorumd_config quorumd_node_common quorumd_node_state quorumd_node_keyspace absl::strings absl::time)
 quorumd_links(archive PkgConfig::PACKING)
 

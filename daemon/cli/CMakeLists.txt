@@ -1,6 +1,5 @@
 find_package(Boost 1.81 REQUIRED COMPONENTS json program_options)
 find_package(absl REQUIRED)
-find_package(fmt REQUIRED)
 # The page of `quorumd console` is embedded into the program.
 set(page_source ${CMAKE_CURRENT_BINARY_DIR}/console/page_files.cpp)
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
@@ -20,8 +19,8 @@ quorumd_library(cli
   SOURCES ${sources} ${page_source}
   HOT ${hot}
   USES quorumd_health quorumd_phrases quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
-       quorumd_wire quorumd_http1 quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_hotstuff quorumd_mirror
+       quorumd_wire quorumd_http1 quorumd_uri quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_hotstuff quorumd_mirror
        quorumd_marks quorumd_telemetry quorumd_server quorumd_version Boost::json Boost::program_options
        absl::strings absl::time quorumd_node_state quorumd_protocol quorumd_ledger quorumd_archive
        quorumd_guard quorumd_receipt quorumd_standby quorumd_takeover quorumd_undo)
-quorumd_links(cli resolv quorumd_etcd_messages fmt::fmt-header-only)
+quorumd_links(cli resolv quorumd_etcd_messages)

@@ -1,4 +1,3 @@
-find_package(fmt REQUIRED)
 quorumd_library(server SOURCES audit_log.cpp charter_file.cpp chartered_member.cpp daemon.cpp invited_files.cpp join.cpp join_token.cpp jwt_files.cpp log_observer.cpp process_lifecycle.cpp open_files.cpp options.cpp
           recovery_aid.cpp reload.cpp reloader.cpp routes_file.cpp security.cpp site.cpp
           disk_probe.cpp early_server.cpp health_monitor.cpp memory_limit.cpp waiting_node.cpp chosen_ports.cpp port_reservation.cpp
@@ -6,6 +5,5 @@ quorumd_library(server SOURCES audit_log.cpp charter_file.cpp chartered_member.c
        quorumd_tls quorumd_config quorumd_node quorumd_node_hotstuff quorumd_api quorumd_link quorumd_marks
        quorumd_profile quorumd_telemetry quorumd_version quorumd_node_common quorumd_node_state
        quorumd_protocol quorumd_ledger)
-quorumd_links(server fmt::fmt-header-only)
 add_subdirectory(version)
 add_subdirectory(takeover)

@@ -1,6 +1,6 @@
 # These tests run on a loop driven by hand, with virtual time. They depend on neither threads nor the wall clock.
 quorumd_test(coro
-  SOURCES utc_test.cpp event_test.cpp timers_test.cpp task_group_test.cpp manual_loop_test.cpp endpoint_test.cpp run_queue_test.cpp
+  SOURCES text_file_test.cpp utc_test.cpp event_test.cpp timers_test.cpp task_group_test.cpp manual_loop_test.cpp endpoint_test.cpp run_queue_test.cpp
   USES quorumd_metrics quorumd_coro TIMEOUT 60)
 # These tests use real threads and sockets, for ThreadSanitizer.
 quorumd_test(coro/pool

@@ -7,6 +7,7 @@ quorumd_test(wire/transport
   USES quorumd_wire quorumd_samples quorumd_named_network LABELS pool)
 
 quorumd_test(wire/http1 SOURCES http1/server_test.cpp USES quorumd_http1)
+quorumd_test(wire/uri SOURCES uri_test.cpp USES quorumd_uri)
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)

@@ -1,2 +1,2 @@
 # The server side of HTTP/1.1, without I/O.
-quorumd_library(http1 SOURCES server.cpp target.cpp USES quorumd_types quorumd_wire)
+quorumd_library(http1 SOURCES server.cpp USES quorumd_types quorumd_wire)

@@ -1,6 +1,6 @@
 #include "daemon/api/http/health_endpoint.hpp"
 
-#include "wire/http1/target.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <algorithm>
 #include <string>
@@ -39,12 +39,12 @@ bool health_endpoint::has_path(std::string_view path) {
 
 void health_endpoint::serve(std::int32_t id, std::string_view path, std::string_view query) {
   if (path == "/health") {
-    const bool but_space = http1::has_parameter(query, "exclude=NOSPACE");
+    const bool but_space = std::ranges::contains(uri::values_of(query, "exclude"), "NOSPACE");
     return begin(id, but_space ? check::health_but_for_space : check::health,
-                 http1::has_parameter(query, "serializable=true"));
+                 std::ranges::contains(uri::values_of(query, "serializable"), "true"));
   }
   const bool live = path == "/livez";
-  if (http1::has_parameter(query, "verbose") || http1::parameter_of(query, "verbose"))
+  if (!uri::values_of(query, "verbose").empty())
     return begin(id, live ? check::live_verbose : check::ready_verbose, live);
   begin(id, live ? check::live : check::ready, live);
 }

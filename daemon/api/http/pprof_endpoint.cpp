@@ -1,10 +1,10 @@
 #include "daemon/api/http/pprof_endpoint.hpp"
 
-#include "wire/http1/target.hpp"
+#include "consensus/types/number.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <fstream>
 #include <iterator>
@@ -78,11 +78,9 @@ pprof_target page_of(unsigned status, std::string body) {
 
 pprof_target timed(client::profile_kind what, std::string_view query, std::chrono::seconds by_default) {
   std::chrono::seconds length = by_default;
-  if (const auto given = http1::parameter_of(query, "seconds")) {
-    std::uint32_t n = 0;
-    const char* const end = given->data() + given->size();
-    const auto read = std::from_chars(given->data(), end, n);
-    if (read.ec != std::errc() || read.ptr != end || n < 1 || n > pprof_seconds_max.count())
+  if (const auto given = uri::values_of(query, "seconds"); !given.empty()) {
+    const std::uint32_t n = parse_number<std::uint32_t>(given.front()).value_or(0);
+    if (n < 1 || n > pprof_seconds_max.count())
       return page_of(400,
                      "seconds must be a whole number from 1 to " + std::to_string(pprof_seconds_max.count()) + "\n");
     length = std::chrono::seconds(n);

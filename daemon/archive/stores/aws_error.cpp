@@ -2,6 +2,7 @@
 
 #include "daemon/archive/stores/http_url.hpp"
 #include "daemon/archive/stores/xml.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_replace.h>
@@ -18,7 +19,7 @@ aws_error aws_error::in(const http_response& answer, const std::string& token) {
   std::string why = !code.empty()          ? code + ": " + error["Message"].text
                     : answer.status == 407 ? "from the proxy. Check the user and password in HTTP_PROXY"
                                            : answer.body;
-  if (!token.empty()) absl::StrReplaceAll({{token, "(token)"}, {percent_encoded(token), "(token)"}}, &why);
+  if (!token.empty()) absl::StrReplaceAll({{token, "(token)"}, {uri::encoded(token), "(token)"}}, &why);
   why.resize(std::min(why.size(), shown_bytes_max));
   std::ranges::replace_if(why, absl::ascii_iscntrl, ' ');
   return {code, "status " + std::to_string(answer.status) + ' ' + why};

@@ -1,11 +1,11 @@
 #include "daemon/archive/stores/http_url.hpp"
 
-#include "consensus/types/hex.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <absl/strings/ascii.h>
 #include <algorithm>
 #include <boost/asio/ip/address.hpp>
-#include <charconv>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -25,20 +25,21 @@ std::string http_url::host() const {
 
 std::optional<http_url> parse_http_url(std::string_view text, coro::scheme usual) {
   if (!is_one_word(text)) return std::nullopt;
-  coro::scheme scheme = usual;
-  if (const std::size_t end = text.find("://"); end != std::string_view::npos) {
-    const std::string name = absl::AsciiStrToLower(std::string(text.substr(0, end)));
-    if (name != "http" && name != "https") return std::nullopt;
-    scheme = name == "https" ? coro::scheme::tls : coro::scheme::plain;
-    text.remove_prefix(end + 3);
-  }
+  const std::string whole = std::format("{}{}",
+                                        text.contains("://")         ? ""
+                                        : usual == coro::scheme::tls ? "https://"
+                                                                     : "http://",
+                                        text);
+  const auto parts = uri::parse(whole);
+  const std::string name = parts ? absl::AsciiStrToLower(std::string(parts->scheme)) : "";
+  if (name != "http" && name != "https") return std::nullopt;
+  const coro::scheme scheme = name == "https" ? coro::scheme::tls : coro::scheme::plain;
   http_url url;
-  if (const std::size_t slash = text.find('/'); slash != std::string_view::npos) {
-    url.path = text.substr(slash);
-    text = text.substr(0, slash);
-  }
+  if (!parts->path.empty()) url.path = parts->path;
+  text = parts->authority;
   if (const std::size_t at = text.rfind('@'); at != std::string_view::npos) {
-    url.user_info = percent_decoded(text.substr(0, at));
+    const std::string written(text.substr(0, at));
+    url.user_info = uri::decoded(written).value_or(written); // a password may have a raw %
     text.remove_prefix(at + 1);
   }
   const bool has_port = text.contains(':') && !text.ends_with(']');
@@ -54,31 +55,9 @@ bool is_loopback_host(const std::string& host) {
   return is_name ? absl::AsciiStrToLower(host) == "localhost" : address.is_loopback();
 }
 
-std::string percent_encoded(std::string_view text, std::string_view plain) {
-  std::string out;
-  for (const char c : text)
-    if (absl::ascii_isalnum(c) || plain.contains(c))
-      out += c;
-    else
-      append_percent_escape(out, static_cast<std::uint8_t>(c));
-  return out;
-}
-
-std::string percent_decoded(std::string_view text) {
-  std::string out;
-  while (!text.empty()) {
-    std::uint8_t byte = 0;
-    const bool is_escape = text.size() >= 3 && text.front() == '%' &&
-                           std::from_chars(text.data() + 1, text.data() + 3, byte, 16).ptr == text.data() + 3;
-    out += is_escape ? static_cast<char>(byte) : text.front();
-    text.remove_prefix(is_escape ? 3 : 1);
-  }
-  return out;
-}
-
 std::string query_text(const std::map<std::string, std::string>& fields) {
   std::string text;
-  for (const auto& [name, value] : fields) text += (text.empty() ? "" : "&") + name + '=' + percent_encoded(value);
+  for (const auto& [name, value] : fields) text += (text.empty() ? "" : "&") + name + '=' + uri::encoded(value);
   return text;
 }
 

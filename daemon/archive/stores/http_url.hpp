@@ -21,9 +21,6 @@ struct http_url {
 /// Whether the name or address means this machine.
 [[nodiscard]] bool is_loopback_host(const std::string& host);
 
-/// Encodes everything but letters, digits and the characters in `plain`.
-[[nodiscard]] std::string percent_encoded(std::string_view text, std::string_view plain = "-._~");
-[[nodiscard]] std::string percent_decoded(std::string_view text);
 /// `NAME=VALUE&…`, sorted by name.
 [[nodiscard]] std::string query_text(const std::map<std::string, std::string>& fields);
 

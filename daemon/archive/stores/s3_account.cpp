@@ -1,6 +1,7 @@
 #include "daemon/archive/stores/s3_account.hpp"
 
 #include "daemon/archive/stores/proxy_choice.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <absl/strings/str_split.h>
 
@@ -25,12 +26,13 @@ result<http_headers> encryption_headers(const aws_settings& settings) {
 } // namespace
 
 result<s3_location> locate_s3(const std::string& url, const s3_options& given, const aws_settings& settings) {
-  const std::vector<std::string> path = absl::StrSplit(absl::StripPrefix(url, "s3://"), '/', absl::SkipEmpty());
-  if (path.empty() || url.starts_with("s3:///") || percent_encoded(path.front()) != path.front())
+  const auto parts = uri::parse(url);
+  const std::string bucket(parts ? parts->authority : "");
+  if (bucket.empty() || uri::encoded(bucket) != bucket)
     return misused(url + " names no bucket. Expected s3://BUCKET/PREFIX");
-  const std::string& bucket = path.front();
   s3_location at;
-  for (const std::string& step : std::span(path).subspan(1)) at.prefix += step + '/';
+  for (const auto step : absl::StrSplit(std::string(parts->path), '/', absl::SkipEmpty()))
+    at.prefix += std::string(step) + '/';
   at.region = first_given({given.region, settings.variable("AWS_REGION"), settings.variable("AWS_DEFAULT_REGION"),
                            settings.in_profile("region"), "us-east-1"});
   const std::string custom = first_given({given.endpoint, settings.variable("AWS_ENDPOINT_URL_S3"),

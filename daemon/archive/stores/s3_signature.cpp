@@ -4,6 +4,7 @@
 #include "coro/utc.hpp"
 #include "daemon/archive/packing/age.hpp"
 #include "wire/tls/sha256.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <absl/strings/str_split.h>
 
@@ -21,9 +22,8 @@ std::string sha256_hex(std::string_view bytes) {
 
 http_request signed_request(const s3_request& r, const s3_location& at, const s3_credentials& by,
                             std::uint64_t unix_ms) {
-  std::string now = coro::utc_text(unix_ms);
-  std::erase_if(now, [](char c) { return c == '-' || c == ':'; });
-  const std::string path = percent_encoded(at.root + r.key, "-._~/");
+  const std::string now = coro::utc_text(unix_ms, coro::time_form::compact);
+  const std::string path = uri::encoded(at.root + r.key, "-._~/");
   const std::string query = query_text(r.query);
   const std::string body_hash = sha256_hex(r.body);
 

@@ -1,8 +1,9 @@
 #include "daemon/archive/stores/s3_store.hpp"
 
+#include "consensus/types/base64.hpp"
 #include "wire/tls/md5.hpp"
+#include "wire/uri/uri.hpp"
 
-#include <absl/strings/escaping.h>
 #include <algorithm>
 
 namespace quorumd::archive {
@@ -18,14 +19,14 @@ std::string last_step(std::string key) {
 std::string listed_name(const xml_element& page, std::string key) {
   if (page["EncodingType"].text != "url") return last_step(std::move(key));
   std::ranges::replace(key, '+', ' ');
-  return last_step(percent_decoded(key));
+  return last_step(uri::decoded(key).value_or(key));
 }
 
 /// A bucket with Object Lock demands a checksum. Every store knows MD5, while some refuse the newer ones.
 http_headers checksum_header(std::string_view body) {
   const std::string sum = tls::md5(body);
   if (sum.empty()) return {};
-  return {{"content-md5", absl::Base64Escape(sum)}};
+  return {{"content-md5", to_base64(sum)}};
 }
 
 } // namespace

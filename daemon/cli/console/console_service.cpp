@@ -1,14 +1,15 @@
 #include "daemon/cli/console/console_service.hpp"
 
+#include "consensus/types/number.hpp"
 #include "daemon/cli/console/key_details.hpp"
 #include "daemon/cli/console/key_tree_view.hpp"
 #include "daemon/cli/console/list_views.hpp"
 #include "daemon/cli/console/page_files.hpp"
 #include "daemon/cli/framework/access/command_context.hpp"
 #include "daemon/cli/framework/views/link_rows.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -47,8 +48,7 @@ std::optional<coro::task<json_result>> ask_about_lists(command_context* s, const
                                                        const url_query& q) {
   using kind = kv::auth_question::kind;
   const std::string digits = q.text(path == "lease" ? "id" : "after").value_or("");
-  std::uint64_t id = 0; // stays 0, which no lease has, if the text is no number
-  std::from_chars(digits.data(), digits.data() + digits.size(), id, 16);
+  const std::uint64_t id = parse_number(digits, 16).value_or(0); // no lease has the id 0
   if (path == "leases") return describe_leases(s, lease_id(id));
   if (path == "lease") return describe_lease(s, lease_id(id));
   if (path == "accounts") return describe_accounts(s);
@@ -165,7 +165,7 @@ coro::task<http_response> console_service::read_tree(std::string prefix, std::st
   w.begin_object()
       .number("total", page->total)
       .boolean("stale", page->stale)
-      .text_or_null("next", url_encoded(page->next));
+      .text_or_null("next", uri::encoded(page->next));
   w.key("entries").begin_array();
   for (const tree_entry& e : page->entries) {
     w.begin_object();
@@ -182,7 +182,7 @@ coro::task<http_response> console_service::search(std::string text, std::string 
   const auto page = co_await search_keys(&bulk_, std::move(text), std::move(from), !view_.has_leader());
   if (page.has_error()) co_return failure(page.error());
   json_writer w;
-  w.begin_object().number("searched", page->searched).text_or_null("next", url_encoded(page->next));
+  w.begin_object().number("searched", page->searched).text_or_null("next", uri::encoded(page->next));
   w.key("keys").begin_array();
   for (const std::string& key : page->keys) {
     w.begin_object();

@@ -1,6 +1,7 @@
 #include "daemon/cli/console/gate.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <algorithm>
 
@@ -35,14 +36,14 @@ gate::verdict gate::judge(const http_request& r) const {
     return {.status = 421, .why = "this console answers only at 127.0.0.1 and localhost"};
   if (!r.origin.empty() && r.origin != "http://" + r.host)
     return {.status = 403, .why = "another web page may not ask this console"};
-  std::string_view path = std::string_view(r.target).substr(0, r.target.find('?'));
-  const std::string_view query = std::string_view(r.target).substr(std::min(path.size() + 1, r.target.size()));
+  const uri::request_target target = uri::target_of(r.target);
+  std::string_view path = target.host.empty() ? target.path : ""; // the console is no proxy
   if (path.starts_with('/')) path.remove_prefix(1);
   const std::size_t end = std::min(path.find('/'), path.size());
   if (!same_secret(path.substr(0, end), token_))
     return {.status = 403, .why = "open the whole address that 'quorumd console' printed: it holds a token"};
   if (end == path.size()) return {.status = 308, .why = "the address ends with a slash"};
-  return {.path = path.substr(end + 1), .query = query};
+  return {.path = path.substr(end + 1), .query = target.query};
 }
 
 } // namespace quorumd::cli

@@ -1,11 +1,11 @@
 #include "daemon/cli/console/key_details.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/console/url_text.hpp"
 #include "daemon/cli/framework/access/command_context.hpp"
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/cli/framework/terminal/time_text.hpp"
 #include "daemon/client/key_versions.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -50,7 +50,7 @@ coro::task<void> append_lease(command_context* s, json_writer* w, lease_id id) {
 } // namespace
 
 void append_key(json_writer& w, std::string_view key, std::string_view shown_part) {
-  w.text("name", escaped_text(shown_part)).text("id", url_encoded(key));
+  w.text("name", escaped_text(shown_part)).text("id", uri::encoded(key));
 }
 
 coro::task<json_result> describe_key(command_context* s, std::string key, revision at, bool stale) {

@@ -7,11 +7,6 @@
 
 namespace quorumd::cli {
 
-/// Encodes bytes for an address. Letters, digits and `-._~` stay, the others become %HH.
-[[nodiscard]] std::string url_encoded(std::string_view bytes);
-/// Decodes such a text. Returns nothing if a % is not followed by two hexadecimal digits.
-[[nodiscard]] std::optional<std::string> url_decoded(std::string_view text);
-
 /// The parameters of a query, `a=1&b=2`.
 class url_query {
  public:

@@ -87,12 +87,7 @@ TEST_CASE("the console answers only who has its address") {
     CHECK_MESSAGE(g.judge(request_for(page, "localhost:8080", origin)).status == 403, origin);
 }
 
-TEST_CASE("keys in addresses: every byte comes back") {
-  std::string all;
-  for (int b = 0; b < 256; ++b) all += static_cast<char>(b);
-  CHECK(url_decoded(url_encoded(all)) == all);
-  CHECK(url_encoded("a/b c") == "a%2Fb%20c");
-  for (const char* wrong : {"%", "%1", "%zz", "%+1", "a%4"}) CHECK_MESSAGE(!url_decoded(wrong), wrong);
+TEST_CASE("the parameters of a query are decoded") {
   const url_query q("key=a%3D1&n=12&empty=&bad=%x");
   CHECK(q.text("key") == "a=1");
   CHECK(q.text("empty") == "");

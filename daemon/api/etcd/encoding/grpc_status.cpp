@@ -1,9 +1,9 @@
 #include "daemon/api/etcd/encoding/grpc_status.hpp"
 
-#include "consensus/types/hex.hpp"
 #include "daemon/api/session/call_counts.hpp"
 #include "daemon/node/common/requests/request.hpp"
 #include "daemon/protocol/error_detail.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <array>
 
@@ -186,15 +186,7 @@ const char* code_name(std::size_t code) {
 }
 
 std::string percent_encoded(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte < 0x7f && c != '%')
-      out += c;
-    else
-      append_percent_escape(out, byte);
-  }
-  return out;
+  return uri::encoded(text, R"( !"#$&'()*+,-./:;<=>?@[\]^_`{|}~)");
 }
 
 } // namespace quorumd::api::etcd

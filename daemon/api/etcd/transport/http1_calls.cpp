@@ -1,7 +1,7 @@
 #include "daemon/api/etcd/transport/http1_calls.hpp"
 
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
-#include "wire/http1/target.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <algorithm>
 #include <string>
@@ -29,7 +29,7 @@ void http1_calls::begin(bool upgrades) {
   if (upgrades && !authorization) authorization = subprotocol_token(http_);
   flush();
   QUORUMD_INVARIANT(!call_, "an HTTP/1.1 connection has one call at a time");
-  const std::string_view path = http1::target_of(http_.target()).path;
+  const std::string_view path = uri::target_of(http_.target()).path;
   last_id_ = last_id_ % INT32_MAX + 1;
   call_ = call_state{.id = last_id_, .what = find_json_method(path)};
   call_head& head = calls_.begin_json(*this, {.id = call_->id, .what = call_->what, .has_no_end = upgrades});

@@ -1,6 +1,6 @@
 #include "daemon/api/etcd/transport/http1_connection.hpp"
 
-#include "wire/http1/target.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <utility>
 
@@ -12,7 +12,7 @@ constexpr std::size_t http1_read_bytes = std::size_t{16} * 1024;
 constexpr std::int32_t only_plain_id = 0;
 
 routed_request routed(const http1::server& http) {
-  const http1::request_target target = http1::target_of(http.target());
+  const uri::request_target target = uri::target_of(http.target());
   // The target's host overrides the header (RFC 9112, 3.2.2).
   const std::string_view host = target.host.empty() ? http.field("Host").value_or("") : target.host;
   return {.method = std::string(http.method()),

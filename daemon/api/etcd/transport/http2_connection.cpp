@@ -2,6 +2,7 @@
 
 #include "daemon/api/auth/keyspace_route.hpp"
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -154,9 +155,9 @@ bool http2_connection::header(std::int32_t id, std::string_view name, std::strin
 
 void http2_connection::note_route(std::string_view name, std::string_view value) {
   if (name == ":path") {
-    const std::size_t end = std::min(value.find('?'), value.size());
-    asked_.path = value.substr(0, end);
-    asked_.query = value.substr(std::min(end + 1, value.size()));
+    const uri::request_target target = uri::target_of(value);
+    asked_.path = target.path;
+    asked_.query = target.query;
   } else if (name == ":method") {
     asked_.method = value;
   } else if ((name == ":authority" || name == "host") && asked_.host.empty()) {

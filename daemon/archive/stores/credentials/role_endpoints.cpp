@@ -2,6 +2,7 @@
 
 #include "daemon/archive/stores/aws_error.hpp"
 #include "daemon/archive/stores/credentials/credential_formats.hpp"
+#include "wire/uri/uri.hpp"
 
 #include <absl/strings/ascii.h>
 #include <algorithm>
@@ -92,7 +93,7 @@ coro::task<result<s3_credentials>> instance_role::get() {
   http_request r{"GET", "/latest/meta-data/iam/security-credentials/", {{"x-aws-ec2-metadata-token", *token}}};
   const auto role = co_await ask_for_word(r);
   if (!role) co_return role.error();
-  r.target += percent_encoded(*role, "-._+=,@"); // the characters of a role's name
+  r.target += uri::encoded(*role, "-._+=,@"); // the characters of a role's name
   const auto answer = co_await exchange_and_close(metadata_.get(), std::move(r));
   co_return credentials_from(metadata_name, answer, credentials_of_endpoint);
 }
