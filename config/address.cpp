@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <format>
 #include <stdexcept>
 
 namespace quorumd::config {
@@ -67,9 +68,9 @@ std::string_view complaint_about_host(const std::string& host) {
 boost::system::result<address, bad_address> read_address(std::string_view text, bool is_place) {
   if (const std::size_t scheme = text.find("://"); scheme != std::string_view::npos) {
     const std::string_view bare = text.substr(scheme + 3);
-    return expected("an address has no " + std::string(text.substr(0, scheme + 3)) + ": write " +
-                        std::string(bare.substr(0, bare.find('/'))),
-                    text);
+    return expected(
+        std::format("an address has no {}: write {}", text.substr(0, scheme + 3), bare.substr(0, bare.find('/'))),
+        text);
   }
   address out;
   std::string_view port;
@@ -102,7 +103,7 @@ boost::system::result<address, bad_address> read_address(std::string_view text, 
 std::string address::text() const {
   if (is_socket()) return host;
   const bool brackets = host.contains(':');
-  return (brackets ? "[" + host + "]" : host) + ":" + std::to_string(port);
+  return std::format("{}:{}", brackets ? "[" + host + "]" : host, port);
 }
 
 bool address::literal() const {
@@ -134,8 +135,8 @@ boost::system::result<address, bad_address> parse_place(std::string_view text) {
   const std::string_view path = text.substr(std::string_view("unix://").size());
   const auto is_odd = [](unsigned char c) { return c <= ' ' || c == 0x7f || c == ','; };
   if (path.empty() || path.size() > socket_path_max || std::ranges::any_of(path, is_odd))
-    return bad_address("expected a socket's path of 1 to " + std::to_string(socket_path_max) +
-                       " bytes without blanks or commas, got " + in_quotes(path));
+    return bad_address(std::format("expected a socket's path of 1 to {} bytes without blanks or commas, got {}",
+                                   socket_path_max, in_quotes(path)));
   return address{std::string(text), 0};
 }
 
@@ -153,9 +154,10 @@ boost::system::result<url, bad_address> parse_url(std::string_view text) {
   const std::string scheme = parts ? absl::AsciiStrToLower(std::string(parts->scheme)) : "";
   const bool is_socket = scheme == "unix" || scheme == "unixs";
   if (!is_socket && scheme != "http" && scheme != "https")
-    return bad_address("expected http://HOST:PORT, https://HOST:PORT, unix://PATH or unixs://PATH, got " +
-                       in_quotes(text));
-  if (!is_socket && parts->path.size() > 1) return bad_address("expected a URL without a path, got " + in_quotes(text));
+    return bad_address(std::format("expected http://HOST:PORT, https://HOST:PORT, unix://PATH or unixs://PATH, got {}",
+                                   in_quotes(text)));
+  if (!is_socket && parts->path.size() > 1)
+    return bad_address(std::format("expected a URL without a path, got {}", in_quotes(text)));
   std::string place(parts->authority);
   if (is_socket)
     place.insert(0, "unix://").append(parts->path);

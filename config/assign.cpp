@@ -7,6 +7,7 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <format>
 #include <span>
 
 namespace quorumd::config {
@@ -19,7 +20,7 @@ constexpr std::string_view name_form =
     "a name of at most 64 letters, digits, `.`, `_` and `-`, a letter or digit first";
 
 complaint unlike(const value_spec& value, std::string_view text, const std::string& why = {}) {
-  return "expected " + expectation(value) + ", got " + in_quotes(text) + (why.empty() ? "" : ": " + why);
+  return std::format("expected {}, got {}{}", expectation(value), in_quotes(text), why.empty() ? "" : ": " + why);
 }
 
 /// Splits at commas. An empty text gives an empty list.
@@ -47,7 +48,7 @@ complaint take_address(const address_value& spec, settings& to, std::string_view
   const auto value = parse_place(text);
   if (!value) return value.error().what;
   if (!spec.wildcard && value->wildcard())
-    return "expected the address of one host, got " + in_quotes(text) + ", which means every interface";
+    return std::format("expected the address of one host, got {}, which means every interface", in_quotes(text));
   spec.at(to) = *value;
   return std::nullopt;
 }
@@ -55,8 +56,7 @@ complaint take_address(const address_value& spec, settings& to, std::string_view
 complaint take_path(const path_value& spec, settings& to, std::string_view text) {
   if (text.empty() || text.contains('\0')) return unlike(spec, text);
   if (text.size() > spec.bytes_max)
-    return "expected " + expectation(spec) + ", got one of " + std::to_string(text.size()) +
-           " bytes: " + in_quotes(text);
+    return std::format("expected {}, got one of {} bytes: {}", expectation(spec), text.size(), in_quotes(text));
   spec.at(to) = std::filesystem::path(text);
   return std::nullopt;
 }
@@ -92,7 +92,7 @@ std::string join(const std::vector<std::string>& items) {
 }
 
 std::string from_to(const std::string& low, const std::string& high) {
-  return low + " to " + high;
+  return std::format("{} to {}", low, high);
 }
 
 /// Reads a setting from constant settings.
@@ -126,24 +126,25 @@ complaint assign(const value_spec& value, settings& to, std::string_view text) {
 complaint assign_list(const list_value& value, settings& to, std::vector<std::string> items) {
   for (const std::string& item : items)
     if (item.empty() || item.find_first_of(value.colons ? " \t\n," : " \t\n:,") != std::string::npos)
-      return "expected " + std::string(value.item) + ", got " + in_quotes(item);
+      return std::format("expected {}, got {}", value.item, in_quotes(item));
   value.at(to) = std::move(items);
   return std::nullopt;
 }
 
 complaint assign_member(settings& to, std::string_view name, std::string_view text) {
   if (!valid_name(name) && name != text)
-    return "expected as a member's name " + std::string(name_form) + ", got " + in_quotes(name);
+    return std::format("expected as a member's name {}, got {}", name_form, in_quotes(name));
   const std::size_t space = std::min(text.find(' '), text.size());
   const std::string_view address_text = text.substr(0, space);
   const std::string_view more = text.substr(std::min(text.find_first_not_of(' ', space), text.size()));
   if (!more.empty() && more != "witness")
-    return "expected HOST:PORT, or HOST:PORT witness for a member that votes and stores no data, got " +
-           in_quotes(text);
+    return std::format("expected HOST:PORT, or HOST:PORT witness for a member that votes and stores no data, got {}",
+                       in_quotes(text));
   const auto parsed = parse_place(address_text);
   if (!parsed) return parsed.error().what;
   if (parsed->wildcard())
-    return "expected the address of one host, got " + in_quotes(address_text) + ", which means every interface";
+    return std::format("expected the address of one host, got {}, which means every interface",
+                       in_quotes(address_text));
   auto& members = to.cluster.members;
   const auto known = std::find_if(members.begin(), members.end(), [&](const member& m) { return m.name == name; });
   if (known != members.end())
@@ -174,15 +175,15 @@ std::string range_text(const value_spec& value) {
           [](const duration_value& v) { return from_to(format_duration(v.low), format_duration(v.high)); },
           [](const size_value& v) {
             std::string range = from_to(format_size(v.low), format_size(v.high));
-            return v.multiple_of > 1 ? range + ", a multiple of " + format_size(v.multiple_of) : range;
+            return v.multiple_of > 1 ? std::format("{}, a multiple of {}", range, format_size(v.multiple_of)) : range;
           },
           [](const count_value& v) { return from_to(std::to_string(v.low), std::to_string(v.high)); },
           [](const name_value&) { return std::string("1 to 64 letters, digits, `.`, `_`, `-`"); },
-          [](const path_value& v) { return "at most " + std::to_string(v.bytes_max) + " bytes"; },
+          [](const path_value& v) { return std::format("at most {} bytes", v.bytes_max); },
           [](const address_value&) { return std::string(); },
           [](const list_value&) { return std::string(); },
           [](const choice_value& v) { return listed(v.words); },
-          [](const members_value&) { return "1 to " + std::to_string(members_max) + " members"; },
+          [](const members_value&) { return std::format("1 to {} members", members_max); },
       },
       value);
 }
@@ -191,16 +192,18 @@ std::string expectation(const value_spec& value) {
   const std::string range = range_text(value);
   return std::visit(
       overloaded{
-          [&](const duration_value&) { return "a duration from " + range + ", such as " + default_text(value); },
-          [&](const size_value&) { return "a size from " + range + ", such as " + default_text(value); },
-          [&](const count_value&) { return "a whole number from " + range; },
+          [&](const duration_value&) {
+            return std::format("a duration from {}, such as {}", range, default_text(value));
+          },
+          [&](const size_value&) { return std::format("a size from {}, such as {}", range, default_text(value)); },
+          [&](const count_value&) { return std::format("a whole number from {}", range); },
           [&](const name_value&) { return std::string(name_form); },
-          [&](const path_value&) { return "a path of " + range; },
+          [&](const path_value&) { return std::format("a path of {}", range); },
           [&](const address_value&) { return std::string("HOST:PORT, such as 127.0.0.1:2379"); },
-          [&](const list_value& v) { return "a list of names, such as " + std::string(v.example); },
-          [&](const choice_value&) { return "one of " + range; },
+          [&](const list_value& v) { return std::format("a list of names, such as {}", v.example); },
+          [&](const choice_value&) { return std::format("one of {}", range); },
           [&](const members_value&) {
-            return "a mapping from " + range + "' names to their addresses, such as `n1: 127.0.0.1:2380`";
+            return std::format("a mapping from {}' names to their addresses, such as `n1: 127.0.0.1:2380`", range);
           },
       },
       value);
@@ -220,7 +223,7 @@ std::string value_text(const value_spec& value, const settings& from) {
           [&](const members_value&) {
             std::vector<std::string> items;
             items.reserve(from.cluster.members.size());
-            for (const member& m : from.cluster.members) items.push_back(m.name + ": " + m.text());
+            for (const member& m : from.cluster.members) items.push_back(std::format("{}: {}", m.name, m.text()));
             return join(items);
           },
       },

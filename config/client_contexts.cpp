@@ -4,6 +4,7 @@
 #include "config/yaml_tree.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 #include <vector>
 
@@ -31,7 +32,8 @@ class contexts_reader {
     }
     if (chosen == nullptr) return all;
     all.by_default = chosen->text;
-    if (!all.named.contains(all.by_default)) wrong(*chosen, "expected one of the contexts, got " + chosen->described());
+    if (!all.named.contains(all.by_default))
+      wrong(*chosen, std::format("expected one of the contexts, got {}", chosen->described()));
     return all;
   }
 
@@ -41,7 +43,7 @@ class contexts_reader {
   }
   bool is_map(const yaml_node& n) {
     const bool good = n.is == yaml_node::kind::map || n.is == yaml_node::kind::nothing;
-    if (!good) wrong(n, "expected keys with values, got " + n.described());
+    if (!good) wrong(n, std::format("expected keys with values, got {}", n.described()));
     return good;
   }
 
@@ -59,7 +61,7 @@ class contexts_reader {
     if (name == "endpoint" && n.is == yaml_node::kind::list) {
       for (const yaml_node& item : n.children) o[name] += (&item == n.children.data() ? "" : ",") + item.text;
     } else if (n.is != yaml_node::kind::scalar) {
-      wrong(n, "expected one value, got " + n.described());
+      wrong(n, std::format("expected one value, got {}", n.described()));
     } else if (name == "endpoint" || name == "user" || name == "password" || name == "keyspace") {
       o[name] = n.text;
     } else if (name == "socket" || name == "cacert" || name == "cert" || name == "key") {
@@ -70,7 +72,7 @@ class contexts_reader {
     } else if (parse_switch(n.text) == true) {
       o[name] = "";
     } else if (!parse_switch(n.text)) {
-      wrong(n, "expected true or false, got " + n.described());
+      wrong(n, std::format("expected true or false, got {}", n.described()));
     }
   }
 

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 #include <stdexcept>
 #include <utility>
 #include <variant>
@@ -25,8 +26,8 @@ std::variant<std::string, mistake> read_file(const std::filesystem::path& file) 
       file == "-" ? coro::read_standard_input(file_bytes_max) : coro::read_text_file(file.string(), file_bytes_max);
   if (text) return *std::move(text);
   if (text.error().value() == EFBIG)
-    return refused("expected a configuration of at most " + std::to_string(file_bytes_max / kib) + " KiB, got more");
-  return refused("cannot be read: " + text.error().message());
+    return refused(std::format("expected a configuration of at most {} KiB, got more", file_bytes_max / kib));
+  return refused(std::format("cannot be read: {}", text.error().message()));
 }
 
 } // namespace
@@ -47,12 +48,12 @@ std::string member::text() const {
 }
 
 std::string mistake::text() const {
-  return place() + ": " + what;
+  return std::format("{}: {}", place(), what);
 }
 
 std::string mistake::place() const {
   if (line == 0) return source;
-  return source + ":" + std::to_string(line) + ":" + std::to_string(column);
+  return std::format("{}:{}:{}", source, line, column);
 }
 
 std::string mistakes::text() const {

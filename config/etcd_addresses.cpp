@@ -4,6 +4,7 @@
 #include "consensus/types/hex.hpp"
 
 #include <algorithm>
+#include <format>
 #include <set>
 #include <tuple>
 
@@ -69,7 +70,7 @@ class address_translator {
     advertise(members, tls.clients);
     const std::string state = t_.flags.text("initial-cluster-state", "new");
     if (state != "new" && state != "existing")
-      t_.wrong("initial-cluster-state", "expected new or existing, got " + in_quotes(state));
+      t_.wrong("initial-cluster-state", std::format("expected new or existing, got {}", in_quotes(state)));
     if (state == "new" && !is_member)
       begin_cluster(members);
     else
@@ -84,7 +85,8 @@ class address_translator {
     const std::filesystem::path own = std::filesystem::path(t_.flags.data_dir()) / "quorumd";
     const std::string socket = own / "admin.sock";
     if (name_ != t_.flags.text("name", "default"))
-      t_.note("name", "quorumd uses " + name_ + ", because its names have up to 64 letters, digits, `.`, `_` and `-`");
+      t_.note("name",
+              std::format("quorumd uses {}, because its names have up to 64 letters, digits, `.`, `_` and `-`", name_));
     t_.set("node.name", "name", name_);
     t_.set("node.data_dir", "data-dir", own.string());
     t_.set("listen.admin", "data-dir",
@@ -116,7 +118,7 @@ class address_translator {
     for (const std::string& part : t_.list("initial-cluster")) {
       const std::size_t equals = part.find('=');
       if (equals == std::string::npos) {
-        t_.wrong("initial-cluster", "expected NAME=URL, got " + in_quotes(part));
+        t_.wrong("initial-cluster", std::format("expected NAME=URL, got {}", in_quotes(part)));
         continue;
       }
       const std::string name = part.substr(0, equals);
@@ -170,8 +172,8 @@ class address_translator {
         for (const url& u : m->second) others.push_back(url{dialable(u.at), u.tls}.text());
     if (others.empty())
       t_.wrong("initial-cluster-state",
-               "existing needs another member in --initial-cluster, or this member's data in " +
-                   in_quotes(t_.flags.data_dir()));
+               std::format("existing needs another member in --initial-cluster, or this member's data in {}",
+                           in_quotes(t_.flags.data_dir())));
     t_.set_list("cluster.join_peers", "initial-cluster", others);
   }
 

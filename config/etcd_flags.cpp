@@ -7,6 +7,7 @@
 #include <absl/strings/ascii.h>
 
 #include <algorithm>
+#include <format>
 #include <vector>
 
 namespace quorumd::config {
@@ -176,7 +177,8 @@ class flag_reader {
     const auto root = text ? read_yaml(*text, path, found_) : std::nullopt;
     if (!root || root->is == yaml_node::kind::nothing) return;
     if (root->is != yaml_node::kind::map)
-      return found_.push_back(mistake_at(root->at, "expected a mapping of etcd's flags, got " + root->described()));
+      return found_.push_back(
+          mistake_at(root->at, std::format("expected a mapping of etcd's flags, got {}", root->described())));
     for (const yaml_node& top : root->children) {
       if (top.is != yaml_node::kind::map)
         take_node(top.key, top);
@@ -189,10 +191,10 @@ class flag_reader {
     for (const auto& [name, value] : out_.values) {
       const etcd_flag_row& row = *find_etcd_flag(name).row;
       if (row.how == etcd_flag_row::treatment::noted)
-        out_.notes.push_back("--" + name + " has no effect: " + std::string(row.text));
+        out_.notes.push_back(std::format("--{} has no effect: {}", name, row.text));
       if (row.how == etcd_flag_row::treatment::refused && value != "off")
         (name == "proxy" ? found_ : out_.unless_member)
-            .push_back(mistake_at({"--" + name}, "quorumd refuses it: " + std::string(row.text)));
+            .push_back(mistake_at({"--" + name}, std::format("quorumd refuses it: {}", row.text)));
     }
     if (!found_.empty()) return mistakes(std::move(found_));
     return std::move(out_);
@@ -208,7 +210,7 @@ class flag_reader {
   /// etcd ignores unknown variables and keys too.
   void take_or_note(const std::string& name, const std::string& value, const origin& at) {
     if (const etcd_flag f = find_etcd_flag(name); f.row != nullptr) return take(f, value, at);
-    out_.notes.push_back(mistake_at(at, "ignored, because etcd has no flag " + in_quotes(name)).text());
+    out_.notes.push_back(mistake_at(at, std::format("ignored, because etcd has no flag {}", in_quotes(name))).text());
   }
 
   void take(const etcd_flag& f, const std::string& value, const origin& at) {
@@ -221,7 +223,7 @@ class flag_reader {
     if (value.empty() || (off && f.row->how != etcd_flag_row::treatment::noted))
       out_.values.erase(name);
     else if (f.is_switch && !off && f.row->text != ignored_by_etcd && !is_among("true t 1 yes on"))
-      found_.push_back(mistake_at(at, "expected true or false, got " + in_quotes(value)));
+      found_.push_back(mistake_at(at, std::format("expected true or false, got {}", in_quotes(value))));
   }
 
   etcd_flags out_;

@@ -2,6 +2,7 @@
 #include "config/values.hpp"
 
 #include <algorithm>
+#include <format>
 #include <set>
 
 namespace quorumd::config {
@@ -32,7 +33,7 @@ void sign_itself(translation& t, const char* flag, const std::string& key_prefix
   t.set(key_prefix + "key", flag, folder / "key.pem");
   for (const char* other : ignored)
     if (t.flags.has(other))
-      t.note(other, std::string("it has no effect beside --") + flag + ", as in etcd. No certificate is checked");
+      t.note(other, std::format("it has no effect beside --{}, as in etcd. No certificate is checked", flag));
 }
 
 void client_certificates(translation& t, const char* listener) {
@@ -91,12 +92,13 @@ void member_certificates(translation& t, bool listens) {
 void versions_and_ciphers(translation& t) {
   const std::string lowest = t.flags.text("tls-min-version", "TLS1.2");
   if (lowest != "TLS1.2" && lowest != "TLS1.3")
-    t.wrong("tls-min-version", "expected TLS1.2 or TLS1.3, got " + in_quotes(lowest));
+    t.wrong("tls-min-version", std::format("expected TLS1.2 or TLS1.3, got {}", in_quotes(lowest)));
   const std::vector<std::string> suites = t.list("cipher-suites");
   bool has_modern = suites.empty();
   for (const std::string& s : suites) {
     if (!s.starts_with("TLS_"))
-      t.wrong("cipher-suites", "expected names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, got " + in_quotes(s));
+      t.wrong("cipher-suites",
+              std::format("expected names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, got {}", in_quotes(s)));
     has_modern |= s.starts_with("TLS_ECDHE_") && (s.contains("_GCM_") || s.contains("_CHACHA20_"));
   }
   if (!has_modern)
@@ -132,7 +134,7 @@ void tokens(translation& t) {
   else if (kind == "jwt")
     json_web_tokens(t);
   else
-    t.wrong("auth-token", "expected simple, or jwt with its options, got " + in_quotes(text));
+    t.wrong("auth-token", std::format("expected simple, or jwt with its options, got {}", in_quotes(text)));
 }
 
 } // namespace

@@ -7,6 +7,7 @@
 #include <absl/strings/ascii.h>
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::config {
 namespace {
@@ -33,7 +34,7 @@ void translate_compaction(translation& t) {
   const char* const flag = "auto-compaction-retention";
   const std::string mode = t.flags.text("auto-compaction-mode", "periodic");
   if (mode != "revision" && mode != "periodic")
-    return t.wrong("auto-compaction-mode", "expected periodic or revision, got " + in_quotes(mode));
+    return t.wrong("auto-compaction-mode", std::format("expected periodic or revision, got {}", in_quotes(mode)));
   const std::string text = t.flags.text(flag, "0");
   const auto count = parse_number(text.substr(text.starts_with('+') ? 1 : 0));
   const std::uint64_t ms = count ? std::min(*count, hours_max) * 3'600'000 : t.milliseconds_in(flag, text);

@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <format>
 
 namespace quorumd::config {
 namespace {
@@ -62,7 +63,7 @@ std::vector<std::string> translation::list(const char* flag) const {
 
 std::uint64_t translation::number(const char* flag, std::uint64_t otherwise) {
   const auto n = flags.has(flag) ? go_number(flags.text(flag)) : otherwise;
-  if (!n) wrong(flag, "expected a whole number, got " + in_quotes(flags.text(flag)));
+  if (!n) wrong(flag, std::format("expected a whole number, got {}", in_quotes(flags.text(flag))));
   return n.value_or(otherwise);
 }
 
@@ -71,14 +72,14 @@ std::uint64_t translation::milliseconds_in(const char* flag, const std::string& 
   absl::Duration d;
   if (absl::ParseDuration(absl::StrReplaceAll(text, {{"µ", "u"}}), &d) && d >= absl::ZeroDuration())
     return static_cast<std::uint64_t>(absl::ToInt64Milliseconds(absl::Ceil(d, absl::Milliseconds(1))));
-  wrong(flag, "expected a duration such as 30s or 1h, got " + in_quotes(text));
+  wrong(flag, std::format("expected a duration such as 30s or 1h, got {}", in_quotes(text)));
   return 0;
 }
 
 std::uint64_t translation::within(const char* flag, std::uint64_t n, std::uint64_t low, std::uint64_t high,
                                   const char* unit) {
   const std::uint64_t fits = std::clamp(n, low, high);
-  if (fits != n) note(flag, "quorumd uses " + std::to_string(fits) + unit + ", the nearest value within its limits");
+  if (fits != n) note(flag, std::format("quorumd uses {}{}, the nearest value within its limits", fits, unit));
   return fits;
 }
 

@@ -3,6 +3,7 @@
 #include "config/etcd_settings.hpp"
 
 #include <cstdint>
+#include <format>
 #include <map>
 #include <string>
 #include <string_view>
@@ -38,7 +39,9 @@ class translation {
   [[nodiscard]] std::vector<url> urls(const char* flag, std::uint16_t default_port = 0);
 
   void wrong(const std::string& flag, const std::string& what) { found_.push_back({"--" + flag, 0, 0, what}); }
-  void note(const std::string& flag, const std::string& what) { out_.notes.push_back("--" + flag + ": " + what); }
+  void note(const std::string& flag, const std::string& what) {
+    out_.notes.push_back(std::format("--{}: {}", flag, what));
+  }
   void make(self_signed certificate) { out_.certificates.push_back(std::move(certificate)); }
   /// Parses the file.
   [[nodiscard]] result<translated_flags> finish(environment env, std::uint64_t container_bytes);

@@ -6,6 +6,7 @@
 #include <absl/strings/str_replace.h>
 
 #include <algorithm>
+#include <format>
 #include <string_view>
 #include <utility>
 
@@ -106,12 +107,13 @@ std::string with_flags(std::string_view message) {
 
 std::string in_etcd_words(std::string message) {
   rewrite_commands(message, "'quorumd member add ", [](const std::string& rest) {
-    return "'etcdctl member add " + rest.substr(0, rest.find('=')) + " --peer-urls=URL' with the URL of " +
-           (rest.ends_with("HOST:PORT") ? "that node" : rest.substr(rest.find('=') + 1));
+    return std::format("'etcdctl member add {} --peer-urls=URL' with the URL of {}", rest.substr(0, rest.find('=')),
+                       rest.ends_with("HOST:PORT") ? "that node" : rest.substr(rest.find('=') + 1));
   });
   rewrite_commands(message, "'quorumd member replace",
                    [](const std::string&) { return std::string("'etcdctl member remove' and 'etcdctl member add'"); });
-  rewrite_commands(message, "'quorumd settings ", [](const std::string& rest) { return rest + " on every member"; });
+  rewrite_commands(message, "'quorumd settings ",
+                   [](const std::string& rest) { return std::format("{} on every member", rest); });
   for (const auto& [own, theirs] : etcd_phrases) absl::StrReplaceAll({{own, theirs}}, &message);
   return with_flags(message);
 }

@@ -8,6 +8,7 @@
 #include "config/yaml_tree.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::config {
 
@@ -31,7 +32,7 @@ class reader {
     if (root->is == yaml_node::kind::map) {
       for (const yaml_node& section : root->children) read_section(section);
     } else if (root->is != yaml_node::kind::nothing) {
-      complain(root->at, "expected a mapping of sections, such as `node:`, got " + root->described());
+      complain(root->at, std::format("expected a mapping of sections, such as `node:`, got {}", root->described()));
       readable_ = false;
     }
   }
@@ -103,7 +104,7 @@ class reader {
         continue;
       const auto section = sections_.find(key.section());
       complain(section == sections_.end() ? from_.nowhere : section->second,
-               std::string(key.path) + ": expected " + expectation(key.value) + ", got nothing: it is required");
+               std::format("{}: expected {}, got nothing: it is required", key.path, expectation(key.value)));
       from_.bad.emplace(key.path);
     }
   }
@@ -180,15 +181,15 @@ class reader {
       from_.bad.emplace(key.path);
     }
     if (!section.refused)
-      complain(section.at, section.key + ": expected a mapping of keys, such as `" + std::string(first->leaf()) +
-                               "`, got " + section.described());
+      complain(section.at, std::format("{}: expected a mapping of keys, such as `{}`, got {}", section.key,
+                                       first->leaf(), section.described()));
   }
 
   void unknown_section(const yaml_node& section) {
     const key_spec* whole = find_key(section.key);
     if (whole != nullptr) {
-      complain(section.key_at, in_quotes(section.key) + ": expected the key `" + std::string(whole->leaf()) +
-                                   "` in the section `" + std::string(whole->section()) + "`");
+      complain(section.key_at, std::format("{}: expected the key `{}` in the section `{}`", in_quotes(section.key),
+                                           whole->leaf(), whole->section()));
       from_.bad.emplace(whole->path);
       return;
     }
@@ -198,17 +199,17 @@ class reader {
     const key_spec& as_key = nearest_key(section.key);
     const bool nearer = edit_distance(section.key.substr(0, 128), as_key.leaf()) <
                         edit_distance(section.key.substr(0, 128), as_section);
-    complain(section.key_at, "expected a known section, got " + in_quotes(section.key) + ": the nearest known " +
-                                 (key_like && nearer ? "key is `" + std::string(as_key.path)
-                                                     : "section is `" + std::string(as_section)) +
-                                 "`");
+    complain(section.key_at,
+             std::format("expected a known section, got {}: the nearest known {}`", in_quotes(section.key),
+                         key_like && nearer ? std::format("key is `{}", as_key.path)
+                                            : std::format("section is `{}", as_section)));
   }
 
   void read_key(const std::string& path, const yaml_node& value) {
     const key_spec* key = find_key(path);
     if (key == nullptr) {
-      complain(value.key_at, "expected a known key, got " + in_quotes(path) + ": the nearest known key is `" +
-                                 std::string(nearest_key(path).path) + "`");
+      complain(value.key_at, std::format("expected a known key, got {}: the nearest known key is `{}`", in_quotes(path),
+                                         nearest_key(path).path));
       return;
     }
     if (value.refused) {
@@ -225,7 +226,7 @@ class reader {
   }
 
   void wrong_type(const key_spec& key, const yaml_node& value) {
-    note(key.path, value.at, "expected " + expectation(key.value) + ", got " + value.described());
+    note(key.path, value.at, std::format("expected {}, got {}", expectation(key.value), value.described()));
   }
 
   void read_list(const key_spec& key, const list_value& list, const yaml_node& value) {
@@ -242,7 +243,7 @@ class reader {
       settings scratch;
       complaint what;
       if (item.is != yaml_node::kind::scalar)
-        what = "expected " + std::string(list.item) + ", got " + item.described();
+        what = std::format("expected {}, got {}", list.item, item.described());
       else
         what = assign_list(list, scratch, {item.text});
       if (what) note(key.path, item.at, what);
@@ -261,8 +262,8 @@ class reader {
     for (const yaml_node& entry : value.children) {
       const bool plain = entry.is == yaml_node::kind::scalar;
       if (!entry.refused && !plain)
-        complain(entry.at, std::string(member_prefix) + entry.key +
-                               ": expected HOST:PORT, such as 127.0.0.1:2380, got " + entry.described());
+        complain(entry.at, std::format("{}{}: expected HOST:PORT, such as 127.0.0.1:2380, got {}", member_prefix,
+                                       entry.key, entry.described()));
       if (plain && !entry.refused)
         take_member(entry.key, entry.text, valid_name(entry.key) || entry.key == entry.text ? entry.at : entry.key_at);
       else
@@ -280,9 +281,10 @@ class reader {
   void read_override(const std::string& text) {
     const std::size_t equals = text.find('=');
     const std::string path = text.substr(0, equals);
-    const origin at{"--set " + path, 0, 0};
+    const origin at{std::format("--set {}", path), 0, 0};
     if (equals == std::string::npos || equals == 0) {
-      complain({"--set", 0, 0}, "expected KEY=VALUE, such as raft.heartbeat=100ms, got " + in_quotes(text));
+      complain({"--set", 0, 0},
+               std::format("expected KEY=VALUE, such as raft.heartbeat=100ms, got {}", in_quotes(text)));
       return;
     }
     const std::string_view value = std::string_view(text).substr(equals + 1);
@@ -290,13 +292,13 @@ class reader {
       forgive(path);
       take_member(path.substr(member_prefix.size()), value, at);
     } else if (path == members_key) {
-      note(path, at, "expected cluster.members.NAME=HOST:PORT, got " + in_quotes(text));
+      note(path, at, std::format("expected cluster.members.NAME=HOST:PORT, got {}", in_quotes(text)));
     } else if (const key_spec* key = find_key(path); key != nullptr) {
       forgive(path);
       take(*key, value, at);
     } else {
-      complain(at, "expected a known key, got " + in_quotes(path) + ": the nearest known key is `" +
-                       std::string(nearest_key(path).path) + "`");
+      complain(at, std::format("expected a known key, got {}: the nearest known key is `{}`", in_quotes(path),
+                               nearest_key(path).path));
     }
   }
 
@@ -309,8 +311,8 @@ class reader {
     const origin at{name, 0, 0};
     const key_spec* key = key_of_variable(name);
     if (key == nullptr) {
-      complain(at, "expected the variable of a known key: the nearest is " +
-                       variable_of(nearest_key(path_of_variable(name)).path));
+      complain(at, std::format("expected the variable of a known key: the nearest is {}",
+                               variable_of(nearest_key(path_of_variable(name)).path)));
     } else if (std::holds_alternative<members_value>(key->value)) {
       read_member_variable(value, at);
     } else {
@@ -331,7 +333,8 @@ class reader {
       const std::string_view one = text.substr(0, comma);
       const std::size_t equals = one.find('=');
       if (equals == std::string_view::npos) {
-        note(members_key, at, "expected NAME=HOST:PORT, several with commas between, got " + in_quotes(one));
+        note(members_key, at,
+             std::format("expected NAME=HOST:PORT, several with commas between, got {}", in_quotes(one)));
         return;
       }
       take_member(one.substr(0, equals), one.substr(equals + 1), at);

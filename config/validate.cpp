@@ -80,16 +80,16 @@ class checker {
     for (std::size_t i = 0; i < all.size(); ++i) {
       const std::string path = "cluster.members." + all[i].name;
       rule(all.size() == 1 || can_be_dialed(all[i].peer), {path},
-           "expected a port from 1 to 65535, because other members dial it, got " + all[i].peer.text());
+           std::format("expected a port from 1 to 65535, because other members dial it, got {}", all[i].peer.text()));
       for (std::size_t j = 0; j < i; ++j) {
         rule(all[i].peer != all[j].peer, {path},
-             "expected an address of its own, got that of " + all[j].name + ", " + all[j].peer.text());
+             std::format("expected an address of its own, got that of {}, {}", all[j].name, all[j].peer.text()));
         rule(node_id_of(s_.cluster.name, all[i].name) != node_id_of(s_.cluster.name, all[j].name),
-             {path, "cluster.name"}, "expected another name: its id equals that of " + all[j].name);
+             {path, "cluster.name"}, std::format("expected another name: its id equals that of {}", all[j].name));
       }
     }
     rule(all.size() <= members_max, {"cluster.members"},
-         "expected at most " + std::to_string(members_max) + " members, got " + std::to_string(all.size()));
+         std::format("expected at most {} members, got {}", members_max, all.size()));
     witnesses();
   }
 
@@ -100,8 +100,8 @@ class checker {
     if (first == all.end()) return;
     const auto with_data = std::count_if(all.begin(), all.end(), [](const member& m) { return !m.witness; });
     rule(with_data >= 2, {"cluster.members." + first->name, "cluster.members"},
-         "expected at least two members that store data besides a witness, which only votes, got " +
-             std::to_string(with_data));
+         std::format("expected at least two members that store data besides a witness, which only votes, got {}",
+                     with_data));
   }
 
   /// A key of the other protocol would have no effect.
@@ -134,7 +134,7 @@ class checker {
       for (const auto& [keys, why] : of_raft)
         rule(!by_charter || std::ranges::none_of(parts_of(keys, ' '),
                                                  [&name = key](std::string_view k) { return name.starts_with(k); }),
-             {key}, "expected no such key with cluster.protocol=hotstuff: " + std::string(why));
+             {key}, std::format("expected no such key with cluster.protocol=hotstuff: {}", why));
     }
   }
 
@@ -155,16 +155,16 @@ class checker {
     std::string names;
     for (const member& m : s_.cluster.members) names.append(names.empty() ? "" : ", ").append(m.name);
     rule(s_.own_member() != nullptr, {"node.name", "cluster.members"},
-         "expected one of cluster.members (" + names + "), got " + in_quotes(s_.node.name));
+         std::format("expected one of cluster.members ({}), got {}", names, in_quotes(s_.node.name)));
   }
 
   void addresses() {
     const address& peer = s_.listen.peer;
     const address& client = s_.listen.client;
     rule(s_.cluster.join.host.empty() || can_be_dialed(s_.cluster.join), {"cluster.join"},
-         "expected a port from 1 to 65535, got " + s_.cluster.join.text());
+         std::format("expected a port from 1 to 65535, got {}", s_.cluster.join.text()));
     rule(!collide(peer, client), {"listen.client", "listen.peer"},
-         "expected another port than listen.peer's, got " + client.text() + " for " + peer.text());
+         std::format("expected another port than listen.peer's, got {} for {}", client.text(), peer.text()));
     for (const auto& [more, key] :
          {std::pair(&s_.listen.metrics, "listen.metrics"), std::pair(&s_.listen.client_plain, "listen.client_plain")}) {
       if (more->host.empty()) continue;
@@ -172,13 +172,14 @@ class checker {
                                         std::pair(&s_.listen.metrics, "listen.metrics")}) {
         if (other == more || other->host.empty()) continue;
         rule(!collide(*more, *other), {key, path},
-             "expected another port than " + std::string(path) + "'s, got " + more->text());
+             std::format("expected another port than {}'s, got {}", path, more->text()));
       }
     }
     const bool others = s_.cluster.members.size() > 1 || s_.cluster.joins() || s_.cluster.by_charter();
     rule(!others || !s_.advertise.client.wildcard(), {"listen.client", "advertise.client", "cluster.members"},
-         "expected an address that clients can dial, got " + client.text() +
-             ", which means every interface: say in advertise.client what clients are to dial");
+         std::format("expected an address that clients can dial, got {}, which means every interface: say in "
+                     "advertise.client what clients are to dial",
+                     client.text()));
   }
 
   /// The other members connect to the address in cluster.members. Only for literal addresses can this check that the
@@ -189,14 +190,15 @@ class checker {
     const std::string path = "cluster.members." + self->name;
     if (from_.given.contains("advertise.peer")) {
       rule(s_.advertise.peer == self->peer, {"advertise.peer", path},
-           "expected " + self->name + "'s address in cluster.members, " + self->peer.text() + ", got " +
-               s_.advertise.peer.text() + ": the other members use the former");
+           std::format("expected {}'s address in cluster.members, {}, got {}: the other members use the former",
+                       self->name, self->peer.text(), s_.advertise.peer.text()));
       return;
     }
     const address& bound = s_.listen.peer;
     rule(may_lead_to(self->peer, bound), {"listen.peer", path},
-         "expected " + self->name + "'s address in cluster.members, " + self->peer.text() + ", got " + bound.text() +
-             ": if that is on purpose, set advertise.peer to the former");
+         std::format("expected {}'s address in cluster.members, {}, got {}: if that is on purpose, set advertise.peer "
+                     "to the former",
+                     self->name, self->peer.text(), bound.text()));
   }
 
   void tls() {
@@ -238,12 +240,14 @@ class checker {
       const std::size_t sign = item.find('=');
       const bool has_name = sign != std::string::npos && is_keyspace_name(std::string_view(item).substr(0, sign));
       rule(has_name, {"keyspaces.ports"},
-           "expected NAME=URL with a keyspace's name, which is a label of DNS in lower case, got " + in_quotes(item));
+           std::format("expected NAME=URL with a keyspace's name, which is a label of DNS in lower case, got {}",
+                       in_quotes(item)));
       if (has_name) url_list("keyspaces.ports", {item.substr(sign + 1)}, "tls.clients", clients);
     }
     for (const std::string& item : s_.keyspaces.domains) {
       const auto read = parse_address(item + ":1");
-      rule(read && !read->literal(), {"keyspaces.domains"}, "expected a host name, got " + in_quotes(item));
+      rule(read && !read->literal(), {"keyspaces.domains"},
+           std::format("expected a host name, got {}", in_quotes(item)));
     }
     rule(s_.keyspaces.domains.empty() || clients != tls_use::off, {"keyspaces.domains", "tls.clients"},
          "expected tls.clients beside it: only a connection with TLS has a server name");
@@ -269,9 +273,9 @@ class checker {
       rule(read.has_value(), {"link.endpoints"}, read.error().what);
       if (!read) continue;
       rule(read->at.port != 0 && !read->at.wildcard(), {"link.endpoints"},
-           "expected the host and port of a member of the centre, got " + in_quotes(item));
+           std::format("expected the host and port of a member of the centre, got {}", in_quotes(item)));
       rule(read->tls == !l.ca.empty(), {"link.endpoints", "link.ca"},
-           "expected https:// with link.ca, and http:// without it, got " + in_quotes(item));
+           std::format("expected https:// with link.ca, and http:// without it, got {}", in_quotes(item)));
     }
     rule(l.cert.empty() == l.key.empty(), {l.cert.empty() ? "link.key" : "link.cert", "link.cert", "link.key"},
          "expected link.cert and link.key, got one of them");
@@ -308,12 +312,12 @@ class checker {
       const std::string name = item.substr(0, item.find('='));
       const auto read = parse_url(item.substr(std::min(name.size() + 1, item.size())));
       rule(read && s_.cluster.find(name) != nullptr, {"cluster.peer_urls", "cluster.members"},
-           "expected NAME=URL for a member of cluster.members, got " + in_quotes(item));
+           std::format("expected NAME=URL for a member of cluster.members, got {}", in_quotes(item)));
       if (read) bytes[name] += read->text().size() + 1;
     }
     for (const auto& [name, sum] : bytes)
       rule(sum <= urls_bytes_max, {"cluster.peer_urls"},
-           "expected at most " + std::to_string(urls_bytes_max) + " bytes of URLs for " + name);
+           std::format("expected at most {} bytes of URLs for {}", urls_bytes_max, name));
   }
 
   void url_list(std::string_view key, const std::vector<std::string>& items, const std::string& tls_key, tls_use use) {
@@ -321,7 +325,7 @@ class checker {
       const auto read = parse_url(item);
       rule(read.has_value(), {key}, read.error().what);
       rule(!read || !read->tls || use != tls_use::off, {key, tls_key},
-           "expected " + tls_key + " beside " + item + ", got off");
+           std::format("expected {} beside {}, got off", tls_key, item));
     }
   }
 
@@ -329,18 +333,19 @@ class checker {
     const std::string& v = s_.etcd.version;
     const std::size_t dot = v.rfind('.');
     rule(v.starts_with("3.") && dot > 2 && parse_number(v.substr(2, dot - 2)) >= 4U && parse_number(v.substr(dot + 1)),
-         {"etcd.version"}, "expected 3.MINOR.PATCH from 3.4.0 on, got " + in_quotes(v));
+         {"etcd.version"}, std::format("expected 3.MINOR.PATCH from 3.4.0 on, got {}", in_quotes(v)));
   }
 
   void jwt_method() {
     rule(s_.auth.token_lifetime >= std::chrono::minutes(1) || !s_.auth.jwt_signing_key.empty(), {"auth.token_lifetime"},
-         "expected at least 1m without auth.jwt_signing_key, got " + format_duration(s_.auth.token_lifetime));
+         std::format("expected at least 1m without auth.jwt_signing_key, got {}",
+                     format_duration(s_.auth.token_lifetime)));
     rule(s_.auth.bcrypt_cost == 0 || s_.auth.bcrypt_cost >= 4, {"auth.bcrypt_cost"},
-         "expected 0, or at least 4, got " + std::to_string(s_.auth.bcrypt_cost));
+         std::format("expected 0, or at least 4, got {}", s_.auth.bcrypt_cost));
     const std::string methods =
         " RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA, HS256, HS384, HS512,";
     rule(methods.contains(" " + s_.auth.jwt_method + ","), {"auth.jwt_method"},
-         "expected one of" + methods + " got " + in_quotes(s_.auth.jwt_method));
+         std::format("expected one of{} got {}", methods, in_quotes(s_.auth.jwt_method)));
   }
 
   /// An issuer signs the tokens of all its services with the same keys, and often those of all its tenants.
@@ -358,7 +363,7 @@ class checker {
     for (const std::string& item : items) {
       const std::string level = item.substr(std::min(item.find(':'), item.size()));
       rule(level.empty() || level == ":read" || level == ":operate" || level == ":all", {key},
-           "expected NAME, NAME:read, NAME:operate or NAME:all, got " + in_quotes(item));
+           std::format("expected NAME, NAME:read, NAME:operate or NAME:all, got {}", in_quotes(item)));
     }
   }
 
@@ -368,26 +373,27 @@ class checker {
     multiple_of_tick("raft.election_timeout", r.election_timeout);
     multiple_of_tick("raft.disk_stall", r.disk_stall);
     rule(r.election_timeout > 2 * r.heartbeat, {"raft.election_timeout", "raft.heartbeat"},
-         "expected more than twice raft.heartbeat, which is " + format_duration(r.heartbeat) + ", got " +
-             format_duration(r.election_timeout));
+         std::format("expected more than twice raft.heartbeat, which is {}, got {}", format_duration(r.heartbeat),
+                     format_duration(r.election_timeout)));
     rule(r.patience_min <= r.patience_max, {"raft.patience_min", "raft.patience_max"},
-         "expected at most raft.patience_max, which is " + format_duration(r.patience_max) + ", got " +
-             format_duration(r.patience_min));
+         std::format("expected at most raft.patience_max, which is {}, got {}", format_duration(r.patience_max),
+                     format_duration(r.patience_min)));
     multiple_of_tick("raft.read_lease", r.read_lease);
     rule(r.read_lease.count() == 0 || (r.read_lease > 2 * r.heartbeat && r.read_lease <= r.election_timeout),
          {"raft.read_lease", "raft.heartbeat", "raft.election_timeout"},
-         "expected 0s, or more than twice raft.heartbeat, which is " + format_duration(r.heartbeat) +
-             ", and at most raft.election_timeout, which is " + format_duration(r.election_timeout) + ", got " +
-             format_duration(r.read_lease));
+         std::format("expected 0s, or more than twice raft.heartbeat, which is {}, and at most raft.election_timeout, "
+                     "which is {}, got {}",
+                     format_duration(r.heartbeat), format_duration(r.election_timeout), format_duration(r.read_lease)));
     rule(s_.requests.timeout_default <= s_.requests.timeout_max, {"requests.timeout_default", "requests.timeout_max"},
-         "expected at most requests.timeout_max, which is " + format_duration(s_.requests.timeout_max) + ", got " +
-             format_duration(s_.requests.timeout_default));
+         std::format("expected at most requests.timeout_max, which is {}, got {}",
+                     format_duration(s_.requests.timeout_max), format_duration(s_.requests.timeout_default)));
   }
 
   void multiple_of_tick(std::string_view key, milliseconds value) {
     const milliseconds tick = s_.raft.tick;
     rule(tick.count() > 0 && value.count() % tick.count() == 0, {key, "raft.tick"},
-         "expected a multiple of raft.tick, which is " + format_duration(tick) + ", got " + format_duration(value));
+         std::format("expected a multiple of raft.tick, which is {}, got {}", format_duration(tick),
+                     format_duration(value)));
   }
 
   void sizes() {
@@ -397,15 +403,15 @@ class checker {
     at_most("raft.append_bytes_max", r.append_bytes_max, "raft.inflight_bytes_max", r.inflight_bytes_max);
     rule(s_.storage.consistency_check.count() == 0 || s_.storage.consistency_check >= std::chrono::seconds(1),
          {"storage.consistency_check"},
-         "expected 0s, or at least 1s, got " + format_duration(s_.storage.consistency_check));
+         std::format("expected 0s, or at least 1s, got {}", format_duration(s_.storage.consistency_check)));
     rule(s_.history.keep_for.count() == 0 || s_.history.keep_for >= std::chrono::seconds(1), {"history.keep_for"},
-         "expected 0s, or at least 1s, got " + format_duration(s_.history.keep_for));
+         std::format("expected 0s, or at least 1s, got {}", format_duration(s_.history.keep_for)));
     rule(s_.runtime.memory_bytes == 0 || s_.runtime.memory_bytes >= 32 * mib, {"runtime.memory_bytes"},
-         "expected 0B or at least 32MiB, got " + format_size(s_.runtime.memory_bytes));
+         std::format("expected 0B or at least 32MiB, got {}", format_size(s_.runtime.memory_bytes)));
     rule(st.quota_bytes == 0 || s_.history.bytes_max <= st.quota_bytes / 2,
          {"history.bytes_max", "storage.quota_bytes"},
-         "expected at most half of storage.quota_bytes, which is " + format_size(st.quota_bytes) + ", got " +
-             format_size(s_.history.bytes_max));
+         std::format("expected at most half of storage.quota_bytes, which is {}, got {}", format_size(st.quota_bytes),
+                     format_size(s_.history.bytes_max)));
     at_most("limits.request_bytes_max", l.request_bytes_max, "raft.uncommitted_bytes_max", r.uncommitted_bytes_max);
     at_most("limits.request_bytes_max", l.request_bytes_max, "limits.peer_queue_bytes_max", l.peer_queue_bytes_max);
     at_most("limits.request_bytes_max", l.request_bytes_max, "limits.client_queue_bytes_max", l.client_queue_bytes_max);
@@ -414,18 +420,17 @@ class checker {
     at_most("storage.segment_bytes", st.segment_bytes, "storage.snapshot_every_bytes", st.snapshot_every_bytes);
     at_most("storage.segment_bytes", st.segment_bytes, "storage.reserve_bytes", st.reserve_bytes);
     rule(l.request_bytes_max <= st.segment_bytes / 2, {"limits.request_bytes_max", "storage.segment_bytes"},
-         "expected at most half of storage.segment_bytes, which is " + format_size(st.segment_bytes) + ", got " +
-             format_size(l.request_bytes_max));
+         std::format("expected at most half of storage.segment_bytes, which is {}, got {}",
+                     format_size(st.segment_bytes), format_size(l.request_bytes_max)));
     rule(l.inflight_per_client_max <= l.inflight_requests_max,
          {"limits.inflight_per_client_max", "limits.inflight_requests_max"},
-         "expected at most limits.inflight_requests_max, which is " + std::to_string(l.inflight_requests_max) +
-             ", got " + std::to_string(l.inflight_per_client_max));
+         std::format("expected at most limits.inflight_requests_max, which is {}, got {}", l.inflight_requests_max,
+                     l.inflight_per_client_max));
   }
 
   void at_most(std::string_view key, std::uint64_t value, std::string_view bound_key, std::uint64_t bound) {
     rule(value <= bound, {key, bound_key},
-         "expected at most " + std::string(bound_key) + ", which is " + format_size(bound) + ", got " +
-             format_size(value));
+         std::format("expected at most {}, which is {}, got {}", bound_key, format_size(bound), format_size(value)));
   }
 
   const settings& s_;
@@ -598,9 +603,10 @@ std::optional<bad_prefixes> objection_to_prefixes(std::span<const std::string> a
 std::vector<std::string> warnings(const settings& s) {
   std::vector<std::string> out;
   if (s.advertise.client.loopback() && has_other_machines(s.cluster))
-    out.push_back("clients are told to connect to " + s.advertise.client.text() +
-                  ", which only this machine can reach. Set advertise.client to an address that clients can reach, and "
-                  "listen.client to one that accepts them");
+    out.push_back(
+        std::format("clients are told to connect to {}, which only this machine can reach. Set advertise.client to an "
+                    "address that clients can reach, and listen.client to one that accepts them",
+                    s.advertise.client.text()));
   const tls_settings& t = s.tls;
   // Every client port with TLS needs tls.clients. An invitation sets that key later.
   const bool may_be_invited = s.cluster.joins() && t.cert.empty();

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <limits>
 #include <vector>
 
@@ -142,7 +143,7 @@ std::string duration_hint(std::string_view text) {
     if (text.starts_with(',')) return std::string(comma_reason);
     if (q->word.empty()) return text.empty() ? "the unit (ms, s, m, h or d) is missing" : "";
     if (!is_named(day, q->word) && find_unit(duration_units, q->word) == nullptr)
-      return in_quotes(q->word) + " is not a unit; use ms, s, m, h or d";
+      return std::format("{} is not a unit; use ms, s, m, h or d", in_quotes(q->word));
     if (!q->decimals.empty() && text.empty()) return "that is not a whole number of milliseconds";
   }
   return {};
@@ -158,10 +159,10 @@ std::string size_hint(std::string_view text) {
     if (u.factor == 1 || (word != letter && word != letter + "b")) continue;
     // 64MB is 64,000,000 bytes to some programs and 67,108,864 to others.
     const std::string number = std::string(q->whole) + (q->decimals.empty() ? "" : "." + std::string(q->decimals));
-    return in_quotes(q->word) + " has two meanings; write " + number + std::string(u.name) + ", or the number of bytes";
+    return std::format("{} has two meanings; write {}{}, or the number of bytes", in_quotes(q->word), number, u.name);
   }
   if (!q->word.empty() && find_unit(size_units, q->word) == nullptr)
-    return in_quotes(q->word) + " is not a unit; use B, KiB, MiB, GiB or TiB";
+    return std::format("{} is not a unit; use B, KiB, MiB, GiB or TiB", in_quotes(q->word));
   return q->decimals.empty() ? "" : "that is not a whole number of bytes";
 }
 
@@ -173,7 +174,7 @@ std::string count_hint(std::string_view text) {
     else if (!std::string_view(",.'_ ").contains(text[i]) || digits.empty() || (text.size() - i) % 4 != 0)
       return {};
   }
-  return digits.size() == text.size() ? "" : "write it without separators, as " + digits;
+  return digits.size() == text.size() ? "" : std::format("write it without separators, as {}", digits);
 }
 
 std::string format_duration(std::chrono::milliseconds value) {

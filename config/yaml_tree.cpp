@@ -4,6 +4,7 @@
 #include "config/values.hpp"
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <sstream>
 #include <yaml-cpp/eventhandler.h>
@@ -91,18 +92,19 @@ class tree_builder final : public YAML::EventHandler {
 
   void check_tag(const YAML::Mark& mark, const std::string& tag) {
     if (tag.empty() || tag == "?" || tag == "!") return;
-    complain(at(mark), "expected a value without a tag, got the tag " + in_quotes(tag));
+    complain(at(mark), std::format("expected a value without a tag, got the tag {}", in_quotes(tag)));
   }
 
   /// Complains about a text that an editor has changed.
   bool is_mangled(const YAML::Mark& mark, std::string_view value) {
     const bool curly = value.starts_with("\xe2\x80\x9c") || value.starts_with("\xe2\x80\x98");
-    if (curly) complain(at(mark), "expected straight quotes (\" or '), got " + in_quotes(value));
+    if (curly) complain(at(mark), std::format("expected straight quotes (\" or '), got {}", in_quotes(value)));
     std::size_t good = 0;
     while (good != value.size() && character_bytes(value.substr(good)) != 0)
       good += character_bytes(value.substr(good));
     const bool other_encoding = good != value.size();
-    if (other_encoding) complain(at(mark), "expected UTF-8, got " + in_quotes(value) + ": save the file as UTF-8");
+    if (other_encoding)
+      complain(at(mark), std::format("expected UTF-8, got {}: save the file as UTF-8", in_quotes(value)));
     return curly || other_encoding;
   }
 
@@ -136,14 +138,14 @@ class tree_builder final : public YAML::EventHandler {
     top.key_at = node.at;
     if (node.refused) return;
     if (node.is != yaml_node::kind::scalar) {
-      complain(node.at, "expected a key, got " + node.described());
+      complain(node.at, std::format("expected a key, got {}", node.described()));
       top.key_refused = true;
       return;
     }
     const auto [first, fresh] = top.lines.emplace(node.text, node.at.line);
     if (fresh) return;
-    complain(node.at, "expected each key once, but " + in_quotes(node.text) + " is already in line " +
-                          std::to_string(first->second));
+    complain(node.at,
+             std::format("expected each key once, but {} is already in line {}", in_quotes(node.text), first->second));
     top.key_refused = true;
   }
 
@@ -199,8 +201,8 @@ std::optional<mistake> usual_mistake(std::string_view line, const std::string& s
   if (bracket != std::string_view::npos && line.find("]:", bracket) != std::string_view::npos) {
     const std::string_view address = line.substr(bracket + 2);
     return mistake{source, number, bracket + 3,
-                   "expected quotes around an address that begins with a bracket: \"" +
-                       std::string(address.substr(0, address.find_first_of(" ,}\t\r"))) + "\""};
+                   std::format("expected quotes around an address that begins with a bracket: \"{}\"",
+                               address.substr(0, address.find_first_of(" ,}\t\r")))};
   }
   const std::size_t colon = line.find(':');
   const bool no_space = colon != std::string_view::npos && colon + 1 < line.size() && line[colon + 1] != ' ' &&
@@ -253,7 +255,7 @@ std::optional<yaml_node> read_yaml(std::string_view text, const std::string& sou
           return std::nullopt;
         }
     found.push_back({source, line, known ? static_cast<std::size_t>(std::max(e.mark.column, 0)) + 1 : 1,
-                     "expected YAML: " + e.msg});
+                     std::format("expected YAML: {}", e.msg)});
   }
   return std::nullopt;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <format>
 
 namespace quorumd::coro {
 namespace {
@@ -31,7 +32,7 @@ std::string endpoint::certified_host() const {
 std::string to_string(const endpoint& e) {
   if (!e.socket_path().empty()) return e.host;
   const bool v6 = e.host.contains(':');
-  return (v6 ? "[" + e.host + "]" : e.host) + ":" + std::to_string(e.port);
+  return std::format("{}:{}", v6 ? "[" + e.host + "]" : e.host, e.port);
 }
 
 std::optional<endpoint> parse_endpoint(std::string_view text) {

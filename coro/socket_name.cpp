@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <format>
 #include <utility>
 
 namespace quorumd::coro {
@@ -18,7 +19,7 @@ socket_name::socket_name(const std::string& path) {
       error_.assign(errno, boost::system::system_category());
       return;
     }
-    name = "/proc/self/fd/" + std::to_string(directory_) + path.substr(slash);
+    name = std::format("/proc/self/fd/{}{}", directory_, path.substr(slash));
   }
   if (name.size() >= sizeof(sockaddr_un::sun_path))
     error_.assign(ENAMETOOLONG, boost::system::system_category());

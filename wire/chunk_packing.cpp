@@ -4,6 +4,7 @@
 
 #include <zstd.h>
 
+#include <format>
 #include <new>
 #include <string>
 
@@ -15,7 +16,7 @@ void set(ZSTD_CCtx* context, ZSTD_cParameter what, int value) {
 }
 
 codec_error unreadable(const std::string& what) {
-  return {codec_errc::packing, "a snapshot's chunk cannot be unpacked: " + what};
+  return {codec_errc::packing, std::format("a snapshot's chunk cannot be unpacked: {}", what)};
 }
 
 } // namespace
@@ -56,8 +57,7 @@ decoded<std::span<const std::byte>> chunk_unpacker::unpack(const snapshot_chunk&
   // choice.
   const std::size_t n = ZSTD_decompressDCtx(context_.get(), plain_.data(), plain_.size(), from.data(), from.size());
   if (ZSTD_isError(n) != 0) return unreadable(ZSTD_getErrorName(n));
-  if (n != c.packed_of)
-    return unreadable(std::to_string(c.packed_of) + " bytes were announced, and there are " + std::to_string(n));
+  if (n != c.packed_of) return unreadable(std::format("{} bytes were announced, and there are {}", c.packed_of, n));
   return std::span<const std::byte>(plain_);
 }
 

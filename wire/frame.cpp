@@ -4,6 +4,7 @@
 #include "consensus/types/little_endian.hpp"
 
 #include <algorithm>
+#include <format>
 #include <string>
 #include <utility>
 
@@ -20,7 +21,7 @@ std::string not_a_frame(const std::byte* header, std::uint32_t more) {
   if (text.starts_with("\x16\x03")) return "this looks like TLS, and this port expects plain connections";
   for (const std::string_view verb : {"GET ", "POST", "HEAD", "PUT ", "OPTI", "PRI "})
     if (text.starts_with(verb)) return "this looks like HTTP; use listen.client or listen.metrics for it";
-  return "the frame announces " + std::to_string(std::uint64_t{more} + 1) + " segments instead of one";
+  return std::format("the frame announces {} segments instead of one", std::uint64_t{more} + 1);
 }
 
 } // namespace
@@ -125,9 +126,9 @@ decoded<std::optional<std::span<const std::byte>>> frame_reader::next() {
   const std::size_t content = content_bytes(header);
   if (content == 0) return codec_error(codec_errc::frame_empty, "the frame is empty");
   if (content > frame_bytes_max_ - frame_header_bytes)
-    return codec_error(codec_errc::frame_too_large, "the frame announces " + std::to_string(content) +
-                                                        " bytes, more than the " + std::to_string(frame_bytes_max_) +
-                                                        " allowed here");
+    return codec_error(
+        codec_errc::frame_too_large,
+        std::format("the frame announces {} bytes, more than the {} allowed here", content, frame_bytes_max_));
   if (pending_bytes() < frame_header_bytes + content) return found();
   begin_ += frame_header_bytes + content;
   return found(std::span<const std::byte>(header + frame_header_bytes, content));

@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint64_t new_in_0_8 = std::uint64_t{1} << 19 | std::uint64_t{1} << 20;
 
 std::string named(const std::string& name, node_id id) {
-  return name.empty() ? "node " + hex64(id.value()) : name + " (" + hex64(id.value()) + ")";
+  return name.empty() ? std::format("node {}", hex64(id.value())) : std::format("{} ({})", name, hex64(id.value()));
 }
 
 std::vector<member> sorted(std::vector<member> members) {
@@ -33,27 +33,28 @@ std::string difference(const std::vector<member>& here, const std::vector<member
   for (const member& m : here) {
     const member* other = find(there, m.id);
     if (other == nullptr)
-      add("member " + m.name + ": " + m.address + " here, missing there");
+      add(std::format("member {}: {} here, missing there", m.name, m.address));
     else if (other->name != m.name)
-      add("member " + hex64(m.id.value()) + ": named " + m.name + " here, " + other->name + " there");
+      add(std::format("member {}: named {} here, {} there", hex64(m.id.value()), m.name, other->name));
     else if (other->address != m.address)
-      add("member " + m.name + ": " + m.address + " here, " + other->address + " there");
+      add(std::format("member {}: {} here, {} there", m.name, m.address, other->address));
     else if (other->witness != m.witness)
-      add("member " + m.name + ": " +
-          (m.witness ? "a witness here, a full member there" : "a full member here, a witness there"));
+      add(std::format("member {}: {}", m.name,
+                      m.witness ? "a witness here, a full member there" : "a full member here, a witness there"));
   }
   for (const member& m : there)
-    if (find(here, m.id) == nullptr) add("member " + m.name + ": missing here, " + m.address + " there");
+    if (find(here, m.id) == nullptr) add(std::format("member {}: missing here, {} there", m.name, m.address));
   return text;
 }
 
 std::string no_member(const local_identity& self, const hello& other) {
-  const std::string who = named(other.name, other.id) + " is not a member of cluster " + self.cluster_name;
-  if (!self.members_index) return who + " in the configuration here";
-  return who + " (its members were last changed at index " + std::to_string(self.members_index.value()) +
-         "): it was removed, or never added. To make it a member, run 'quorumd member add " + other.name +
-         "=HOST:PORT', and start it with a new data directory and --join. Keep the old directory until you have "
-         "checked the cluster's data";
+  const std::string who =
+      std::format("{} is not a member of cluster {}", named(other.name, other.id), self.cluster_name);
+  if (!self.members_index) return std::format("{} in the configuration here", who);
+  return std::format("{} (its members were last changed at index {}): it was removed, or never added. To make it a "
+                     "member, run 'quorumd member add {}=HOST:PORT', and start it with a new data directory and "
+                     "--join. Keep the old directory until you have checked the cluster's data",
+                     who, self.members_index.value(), other.name);
 }
 
 /// Whether the other node is no member, by this node's configuration, and does not know a newer one.
@@ -63,18 +64,20 @@ bool is_no_member(const local_identity& self, const hello& other) {
 
 std::optional<std::string> check_identities(const local_identity& self, const hello& other, node_id dialed) {
   if (other.id == self.id)
-    return "the other end uses this node's own id, " + named(self.name, self.id) +
-           ": two nodes have the same name, or the address leads back to this node";
+    return std::format("the other end uses this node's own id, {}: two nodes have the same name, or the address leads "
+                       "back to this node",
+                       named(self.name, self.id));
   if (dialed && other.id != dialed) {
     const member* wanted = find(self.members, dialed);
-    return "dialed " + named(wanted == nullptr ? std::string() : wanted->name, dialed) + ", but " +
-           named(other.name, other.id) + " answered";
+    return std::format("dialed {}, but {} answered", named(wanted == nullptr ? std::string() : wanted->name, dialed),
+                       named(other.name, other.id));
   }
   if (other.expected != self.id)
-    return named(other.name, other.id) + " expects to talk to node " + hex64(other.expected.value()) +
-           ", but this is " + named(self.name, self.id);
+    return std::format("{} expects to talk to node {}, but this is {}", named(other.name, other.id),
+                       hex64(other.expected.value()), named(self.name, self.id));
   if (is_no_member(self, other)) return no_member(self, other);
-  if (!other.incarnation || !other.boot) return named(other.name, other.id) + " has no incarnation or boot id";
+  if (!other.incarnation || !other.boot)
+    return std::format("{} has no incarnation or boot id", named(other.name, other.id));
   return std::nullopt;
 }
 
@@ -109,21 +112,23 @@ std::optional<std::string> check_hello(const local_identity& self, const hello& 
                        other.version_min, other.version_max);
   // The cluster id depends on the members, so name different member lists before comparing it.
   if (other.cluster_name != self.cluster_name)
-    return "cluster " + self.cluster_name + " here, cluster " + other.cluster_name + " there";
+    return std::format("cluster {} here, cluster {} there", self.cluster_name, other.cluster_name);
   if (auto reason = check_identities(self, other, dialed)) return reason;
   const bool from_files = !self.members_index && !other.members_index;
   if (const std::string text = from_files ? difference(sorted(self.members), sorted(other.members)) : std::string();
       !text.empty())
-    return "the member lists differ: " + text +
-           ". Use 'quorumd member' to change the members of an existing cluster, not the configuration files";
+    return std::format("the member lists differ: {}. Use 'quorumd member' to change the members of an existing "
+                       "cluster, not the configuration files",
+                       text);
   if (other.cluster != self.cluster && self.by_charter)
     return "the two members began with different charters. Compare the hashes of 'quorumd charter check'. The member "
            "with the wrong file needs a new key (docs/operating/hotstuff.md)";
   if (other.cluster != self.cluster)
-    return "cluster id " + hex64(self.cluster.value()) + " here, " + hex64(other.cluster.value()) +
-           " there, but the names and members are the same: one cluster was restored, recovered or created again. "
-           "Compare their data, and decide which cluster to keep. Run 'quorumd member add' there for each node of the "
-           "other one, and start that node with a new data directory and --join. Keep the old directories";
+    return std::format(
+        "cluster id {} here, {} there, but the names and members are the same: one cluster was restored, recovered or "
+        "created again. Compare their data, and decide which cluster to keep. Run 'quorumd member add' there for each "
+        "node of the other one, and start that node with a new data directory and --join. Keep the old directories",
+        hex64(self.cluster.value()), hex64(other.cluster.value()));
   return std::nullopt;
 }
 

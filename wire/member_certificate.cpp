@@ -5,6 +5,7 @@
 #include "wire/member_endpoints.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::wire {
 namespace {
@@ -21,7 +22,7 @@ std::optional<std::string> check_key(const coro::secured* tls, const local_ident
     return "the charter does not name its key: it was removed, or a quorum has yet to approve a charter with it";
   if (tls == nullptr || (tls->peer_certificate() != nullptr && tls->peer_certificate()->key == known->key))
     return std::nullopt;
-  return "it does not have the key that the charter names for " + known->name;
+  return std::format("it does not have the key that the charter names for {}", known->name);
 }
 
 } // namespace
@@ -48,10 +49,11 @@ std::optional<std::string> check_certificate(const coro::stream& s, const local_
   std::string names;
   if (c != nullptr)
     for (const std::string& n : c->names) names.append(names.empty() ? "" : ", ").append(n);
-  const std::string shown = "its certificate is for " + (names.empty() ? "no name" : names) + ", and not for ";
+  const std::string shown = std::format("its certificate is for {}, and not for ", names.empty() ? "no name" : names);
   if (self.proof_by_host && known != self.members.end())
-    return shown + wanted + " at " + known->address + ": a member's certificate names the member or its host";
-  return shown + wanted + ": a member's certificate has the member's name among its alternative names";
+    return std::format("{}{} at {}: a member's certificate names the member or its host", shown, wanted,
+                       known->address);
+  return std::format("{}{}: a member's certificate has the member's name among its alternative names", shown, wanted);
 }
 
 } // namespace quorumd::wire

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <exception>
+#include <format>
 #include <span>
 #include <string>
 #include <string_view>
@@ -70,7 +71,7 @@ template <class F>
   } catch (const refusal& r) {
     return r.error();
   } catch (const kj::Exception& e) {
-    return codec_error(codec_errc::malformed, std::string("not a message: ") + e.getDescription().cStr());
+    return codec_error(codec_errc::malformed, std::format("not a message: {}", e.getDescription().cStr()));
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <format>
 #include <utility>
 
 namespace quorumd::wire {
@@ -103,7 +104,7 @@ void read_entries(const chunk_ref& chunk, std::span<const std::byte> bytes, std:
   for (std::size_t i = 0; i < count; ++i) {
     entry::parsed parsed = entry::parse(chunk, bytes, group);
     if (!parsed.value)
-      refuse(codec_errc::entries, "entry " + std::to_string(i + 1) + " of an append: " + describe(parsed.error));
+      refuse(codec_errc::entries, std::format("entry {} of an append: {}", i + 1, describe(parsed.error)));
     const entry& e = *parsed.value;
     at = at.next();
     require(e.index() == at, codec_errc::entries, "the entries of an append are not consecutive");
@@ -229,7 +230,7 @@ entry_answer read_entry_answer(schema::EntryAnswer::Reader from, frame_reader& s
   if (bytes.empty()) return m;
   entry::parsed parsed = entry::parse(source.share(), bytes, m.group);
   if (!parsed.value)
-    refuse(codec_errc::entries, std::string("a requested entry is invalid: ") + describe(parsed.error));
+    refuse(codec_errc::entries, std::format("a requested entry is invalid: {}", describe(parsed.error)));
   require(parsed.value->term() == m.term && parsed.value->index() == m.index &&
               parsed.value->encoded().size() == bytes.size(),
           codec_errc::entries, "the answer contains another entry than the requested one");

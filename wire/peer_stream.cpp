@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <format>
 #include <utility>
 
 namespace quorumd::wire {
@@ -80,7 +81,7 @@ coro::task<void> peer_stream::join() {
 
 void peer_stream::fail_io(const char* doing, const error_code& error) {
   end(goodbye::cause::error, error == boost::asio::error::eof ? "the other end closed the stream"
-                                                              : std::string(doing) + ": " + error.message());
+                                                              : std::format("{}: {}", doing, error.message()));
 }
 
 // --- reading ---
@@ -143,7 +144,7 @@ void peer_stream::decode_frames() {
     const std::string bad = frame ? take_frame(**frame, reader_) : frame.error().what();
     if (bad.empty()) continue;
     events_.on_bad_frame(bad);
-    end(goodbye::cause::error, "a bad frame: " + bad);
+    end(goodbye::cause::error, std::format("a bad frame: {}", bad));
   }
 }
 
@@ -161,7 +162,7 @@ std::string peer_stream::take_frame(std::span<const std::byte> frame, frame_read
   }
   if (const auto* said = std::get_if<goodbye>(&*is)) {
     const bool replaced = said->why == goodbye::cause::duplicate;
-    end(replaced ? said->why : goodbye::cause::error, "the other end closed it: " + said->reason);
+    end(replaced ? said->why : goodbye::cause::error, std::format("the other end closed it: {}", said->reason));
   } else if (std::get<peer_signal>(*is) == peer_signal::probe) {
     note_queueing();
     queue_.push(traffic::control, encode_probe_reply);
@@ -274,8 +275,8 @@ void peer_stream::queued() {
   wake_.set();
   events_.on_queue(queue_.bytes());
   if (queue_.over_limit()) {
-    end(goodbye::cause::error, "more than " + std::to_string(options_.queue_bytes_max) +
-                                   " bytes wait to be written: the other end does not read");
+    end(goodbye::cause::error,
+        std::format("more than {} bytes wait to be written: the other end does not read", options_.queue_bytes_max));
     return;
   }
   if (writable_ && queue_.full()) {
@@ -315,7 +316,7 @@ coro::time_point peer_stream::watch(coro::duration probe_after, coro::duration p
   if (!ended_ && reader_.pending_bytes() != 0 && now - begun_ > options_.frame_time_max) {
     const std::string bad = "it did not arrive completely in time";
     events_.on_bad_frame(bad);
-    end(goodbye::cause::error, "a bad frame: " + bad);
+    end(goodbye::cause::error, std::format("a bad frame: {}", bad));
   }
   if (const coro::secured* const tls = coro::as_secured(*stream_); tls != nullptr && tls->revoked())
     end(goodbye::cause::error, "the certificate of the other end was revoked, or a CA above it was");
@@ -323,7 +324,7 @@ coro::time_point peer_stream::watch(coro::duration probe_after, coro::duration p
   if (ended_ || now < due) return due;
   if (probed_) {
     const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now - heard_);
-    end(goodbye::cause::error, "silent for " + std::to_string(silent.count()) + " ms");
+    end(goodbye::cause::error, std::format("silent for {} ms", silent.count()));
   } else {
     probe();
   }

@@ -1,6 +1,7 @@
 #include "wire/split.hpp"
 
 #include <algorithm>
+#include <format>
 #include <set>
 #include <string_view>
 #include <vector>
@@ -53,13 +54,14 @@ std::optional<std::string> find_split(const local_identity& self, const hello& o
   if (!has_common_origin(self, other) || knows_records_of(self.directories, other.directories) ||
       knows_records_of(other.directories, self.directories))
     return std::nullopt;
-  std::string text = "the cluster is SPLIT: " + self.name + " and " + other.name + " have different histories";
+  std::string text = std::format("the cluster is SPLIT: {} and {} have different histories", self.name, other.name);
   const bool is_older = records_another(self.directories, other.id, other.incarnation);
   if (is_older != records_another(other.directories, self.id, self.incarnation))
-    text += ". " + (is_older ? self.name : other.name) + " has the earlier one, and " +
-            (is_older ? other.name : self.name) + " began again with an empty or restored data directory";
-  return text + ". Each side may hold the only copy of its data, so keep every data directory "
-                "(docs/operating/troubleshooting.md)";
+    text += std::format(". {} has the earlier one, and {} began again with an empty or restored data directory",
+                        is_older ? self.name : other.name, is_older ? other.name : self.name);
+  return std::format("{}. Each side may hold the only copy of its data, so keep every data directory "
+                     "(docs/operating/troubleshooting.md)",
+                     text);
 }
 
 bool knows_earlier_start(const local_identity& self, const hello& other) {

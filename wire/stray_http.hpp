@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <format>
 #include <span>
 #include <string>
 #include <string_view>
@@ -17,9 +18,10 @@ inline constexpr std::string_view own_server_header = "\r\nServer: quorumd\r\n";
 }
 
 [[nodiscard]] inline std::string http_refusal(std::string_view why) {
-  return "HTTP/1.1 400 Bad Request" + std::string(own_server_header) +
-         "Content-Type: text/plain\r\nContent-Length: " + std::to_string(why.size()) + "\r\nConnection: close\r\n\r\n" +
-         std::string(why);
+  return std::format(
+      "HTTP/1.1 400 Bad Request{}Content-Type: text/plain\r\nContent-Length: {}\r\nConnection: close\r\n\r\n"
+      "{}",
+      own_server_header, why.size(), why);
 }
 
 } // namespace quorumd::wire

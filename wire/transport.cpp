@@ -7,6 +7,7 @@
 #include <boost/asio/error.hpp>
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::wire {
@@ -134,7 +135,7 @@ coro::task<void> transport::impl::stop() {
     coro::task<void> moment = loop.timers().sleep_for(std::chrono::milliseconds(2));
     co_await std::move(moment);
   }
-  const std::string reason = options_.self.name + " is stopping";
+  const std::string reason = std::format("{} is stopping", options_.self.name);
   for (const auto& p : peers)
     if (p->current) p->current->end(goodbye::cause::stopping, reason);
   tasks_.cancel();

@@ -124,7 +124,7 @@ std::optional<std::string> transport::impl::check_stranger(const coro::stream& s
   if (options_.self.trusts_unknown) return std::nullopt;
   for (const auto& p : peers)
     if (!p->address.empty() && !std::exchange(p->is_asked, true)) tasks_.spawn(run_question(p.get()));
-  return "no member that " + options_.self.name + " knows has confirmed yet that " + other.name + " is a member";
+  return std::format("no member that {} knows has confirmed yet that {} is a member", options_.self.name, other.name);
 }
 
 coro::task<void> transport::impl::run_question(transport_peer* p) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <format>
 #include <string_view>
 #include <utility>
 
@@ -44,7 +45,7 @@ class file_part final : public file {
 };
 
 error damaged_backup(const std::string& path, const char* what) {
-  return {error_code::corrupt, path, std::string("the backup is damaged: ") + what};
+  return {error_code::corrupt, path, std::format("the backup is damaged: {}", what)};
 }
 
 /// A file without an index has one part.

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <map>
 #include <optional>
 #include <span>
@@ -36,16 +37,16 @@ std::span<const std::byte> bytes_of(std::string_view s) {
 
 /// Lines of the form `key value`. The last one is a checksum of the others.
 std::string encode(const identity& i) {
-  std::string text = "quorumd-data-directory " + std::to_string(directory_format_version) + '\n';
-  text += "cluster_id " + hex64(i.cluster.value()) + '\n';
-  text += "cluster_name " + i.cluster_name + '\n';
-  text += "node_id " + hex64(i.node.value()) + '\n';
-  text += "node_name " + i.node_name + '\n';
-  text += "incarnation " + hex64(i.incarnation.value()) + '\n';
-  if (!i.beginning.empty()) text += "beginning " + hex_of_bytes(i.beginning) + '\n';
-  if (i.beginning_term) text += "beginning_term " + hex64(i.beginning_term.value()) + '\n';
-  if (i.promised_us != 0) text += "promised_us " + hex64(i.promised_us) + '\n';
-  return text + "crc32c " + hex32(crc32c(bytes_of(text))) + '\n';
+  std::string text = std::format("quorumd-data-directory {}\n", directory_format_version);
+  text += std::format("cluster_id {}\n", hex64(i.cluster.value()));
+  text += std::format("cluster_name {}\n", i.cluster_name);
+  text += std::format("node_id {}\n", hex64(i.node.value()));
+  text += std::format("node_name {}\n", i.node_name);
+  text += std::format("incarnation {}\n", hex64(i.incarnation.value()));
+  if (!i.beginning.empty()) text += std::format("beginning {}\n", hex_of_bytes(i.beginning));
+  if (i.beginning_term) text += std::format("beginning_term {}\n", hex64(i.beginning_term.value()));
+  if (i.promised_us != 0) text += std::format("promised_us {}\n", hex64(i.promised_us));
+  return std::format("{}crc32c {}\n", text, hex32(crc32c(bytes_of(text))));
 }
 
 std::optional<std::uint64_t> number(const std::map<std::string, std::string, std::less<>>& values, std::string_view key,
@@ -73,10 +74,11 @@ result<identity> decode(const std::string& path, std::string_view text) {
   if (number(values, "crc32c", 16) != crc32c(bytes_of(text.substr(0, sum_at)))) return damaged;
   const auto version = number(values, "quorumd-data-directory", 10);
   if (version != directory_format_version)
-    return error(error_code::version, path,
-                 "the data directory has format version " + std::to_string(version.value_or(0)) +
-                     ", and this quorumd reads " + std::to_string(directory_format_version) +
-                     ": start the version that wrote it");
+    return error(
+        error_code::version, path,
+        std::format(
+            "the data directory has format version {}, and this quorumd reads {}: start the version that wrote it",
+            version.value_or(0), directory_format_version));
   auto beginning = values.contains("beginning") ? bytes_of_hex<std::vector<std::byte>>(values["beginning"])
                                                 : std::vector<std::byte>();
   const auto cluster = number(values, "cluster_id", 16);
@@ -99,20 +101,20 @@ result<identity> decode(const std::string& path, std::string_view text) {
 /// Returns `foreign` with the difference if the directory belongs to another cluster or node.
 result<void> compare(const std::string& path, const identity& found, const identity& expected) {
   const auto foreign = [&](const std::string& what) {
-    return error(error_code::foreign, path,
-                 "the data directory belongs to " + what +
-                     ": set node.data_dir to this node's own directory, or an empty one");
+    return error(
+        error_code::foreign, path,
+        std::format("the data directory belongs to {}: set node.data_dir to this node's own directory, or an empty one",
+                    what));
   };
   const bool same_cluster =
       expected.cluster ? found.cluster == expected.cluster : found.cluster_name == expected.cluster_name;
   if (!same_cluster)
-    return foreign("cluster '" + found.cluster_name + "' with id " + hex64(found.cluster.value()) +
-                   ", and the configuration describes cluster '" + expected.cluster_name + "' with id " +
-                   hex64(expected.cluster.value()));
+    return foreign(std::format("cluster '{}' with id {}, and the configuration describes cluster '{}' with id {}",
+                               found.cluster_name, hex64(found.cluster.value()), expected.cluster_name,
+                               hex64(expected.cluster.value())));
   if (found.node != expected.node || found.node_name != expected.node_name)
-    return foreign("node '" + found.node_name + "' (" + hex64(found.node.value()) +
-                   "), and the configuration describes node '" + expected.node_name + "' (" +
-                   hex64(expected.node.value()) + ")");
+    return foreign(std::format("node '{}' ({}), and the configuration describes node '{}' ({})", found.node_name,
+                               hex64(found.node.value()), expected.node_name, hex64(expected.node.value())));
   return {};
 }
 
@@ -143,8 +145,9 @@ result<void> check_fresh(file_system& fs, const std::string& directory, const st
     if (name.starts_with('.')) continue;            // it is the home of the service's user, and `mv *` leaves these
     if (!socket.empty() && is_only_socket(fs, join(directory, name), join(directory, socket))) continue;
     return error(error_code::foreign, directory,
-                 "the directory is not empty (it holds '" + name +
-                     "') and has no identity of a quorumd data directory: set node.data_dir to an empty directory");
+                 std::format("the directory is not empty (it holds '{}') and has no identity of a quorumd data "
+                             "directory: set node.data_dir to an empty directory",
+                             name));
   }
   return {};
 }
@@ -255,8 +258,9 @@ result<std::unique_ptr<data_directory>> data_directory::open(file_system& fs, st
     error why = lock.error();
     if (why.code == error_code::locked) {
       why.path = path;
-      why.detail = "the data directory is used by a running quorumd (" + why.detail +
-                   "): stop it, or give this node a directory of its own";
+      why.detail = std::format(
+          "the data directory is used by a running quorumd ({}): stop it, or give this node a directory of its own",
+          why.detail);
     }
     return why;
   }
@@ -296,7 +300,7 @@ bool has_member_key(file_system& fs, const std::string& path) {
 namespace {
 
 std::string marker_name(const std::string& kind, group_id group) {
-  return group == group_id(1) ? kind : kind + '-' + std::to_string(group.value());
+  return group == group_id(1) ? kind : std::format("{}-{}", kind, group.value());
 }
 
 std::string corruption_marker_name(group_id group) {

@@ -3,6 +3,7 @@
 #include "consensus/storage/wal_recovery.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::storage {
@@ -15,10 +16,11 @@ end_damage::end_damage(error why, log_seal seal, bool is_known)
 result<std::optional<end_damage>> end_damage::find(const readable_end& end, const std::optional<log_seal>& seal) {
   const bool lacks_batch = seal && end.batch < seal->batch;
   if (!lacks_batch && !end.is_file_short) return std::optional<end_damage>();
-  const std::string what = end.is_file_short ? "the segment is shorter than it was made"
-                                             : "batch " + std::to_string(end.batch + 1) +
-                                                   " is damaged or missing, but the seal says that it was durable";
-  if (!seal) return corrupt_log(end.path, end.offset, what + ", and the log has no seal");
+  const std::string what =
+      end.is_file_short
+          ? "the segment is shorter than it was made"
+          : std::format("batch {} is damaged or missing, but the seal says that it was durable", end.batch + 1);
+  if (!seal) return corrupt_log(end.path, end.offset, std::format("{}, and the log has no seal", what));
   // An earlier version may have continued the log after a closed seal.
   const bool ends_at_seal = seal->closed && end.batch <= seal->batch;
   const bool is_local = !end.is_file_short && end.next_has_headers && end.batch + 1 == seal->batch;

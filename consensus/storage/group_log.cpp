@@ -3,6 +3,7 @@
 #include "consensus/types/overloaded.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 #include <variant>
 
@@ -37,9 +38,9 @@ std::optional<std::string> walk(group_id group, const entries_record& r, F f) {
     const log_index index = r.first + i;
     const std::optional<entry_header> h = read_entry_header(rest);
     if (!h || h->index != index || h->group != group || h->payload_bytes > entry_payload_max)
-      return "entry " + text(index) + " has a damaged header";
+      return std::format("entry {} has a damaged header", text(index));
     const std::size_t bytes = entry_encoded_bytes(h->payload_bytes);
-    if (bytes > rest.size()) return "entry " + text(index) + " is cut short";
+    if (bytes > rest.size()) return std::format("entry {} is cut short", text(index));
     const seen_entry seen{.index = index,
                           .term = h->term,
                           .offset = r.bytes.size() - rest.size(),
@@ -49,7 +50,7 @@ std::optional<std::string> walk(group_id group, const entries_record& r, F f) {
     if (auto wrong = f(seen)) return wrong;
     rest = rest.subspan(bytes);
   }
-  if (!rest.empty()) return "the record of entries from " + text(r.first) + " is longer than its entries";
+  if (!rest.empty()) return std::format("the record of entries from {} is longer than its entries", text(r.first));
   return std::nullopt;
 }
 
@@ -179,8 +180,8 @@ void group_log::drop_before_start(group_id group, segment_uses& uses) {
 
 std::optional<std::string> group_log::apply_entries(group_id group, const entries_record& r, const record_place& at,
                                                     segment_uses& uses) {
-  if (r.first <= start_.index) return "entry " + text(r.first) + " is before the log's beginning";
-  if (r.first <= commit_) return "entry " + text(r.first) + " overwrites one that was committed";
+  if (r.first <= start_.index) return std::format("entry {} is before the log's beginning", text(r.first));
+  if (r.first <= commit_) return std::format("entry {} overwrites one that was committed", text(r.first));
   cut_from(group, r.first, uses);
   run_maker runs(at, r.bytes.size(), logged_, [&](const entry_run& run) {
     uses.add(run.segment, group, run.on_disk);
@@ -188,7 +189,7 @@ std::optional<std::string> group_log::apply_entries(group_id group, const entrie
   });
   const auto take = [&](const seen_entry& e) -> std::optional<std::string> {
     const term before = terms_.empty() ? start_.term : terms_.back().term;
-    if (e.term < before) return "entry " + text(e.index) + " has a lower term than the one before it";
+    if (e.term < before) return std::format("entry {} has a lower term than the one before it", text(e.index));
     if (terms_.empty() || e.term != terms_.back().term) terms_.push_back({e.index, e.term});
     if (e.kind == entry_kind::members)
       configurations_[e.index] = entry::make(group, e.term, e.index, e.kind, e.payload);
@@ -210,7 +211,7 @@ std::optional<std::string> group_log::apply_moved(group_id group, const entries_
   const auto take = [&](const seen_entry& e) -> std::optional<std::string> {
     if (e.index <= start_.index) return std::nullopt;
     if (const auto known = term_at(e.index); known && !is_missing(e.index) && *known != e.term)
-      return "entry " + text(e.index) + " was moved with another term";
+      return std::format("entry {} was moved with another term", text(e.index));
     if (terms.empty() || e.term != terms.back().term) terms.push_back({e.index, e.term});
     if (e.kind == entry_kind::members)
       configurations_[e.index] = entry::make(group, e.term, e.index, e.kind, e.payload);
@@ -229,7 +230,7 @@ std::optional<std::string> group_log::apply_moved(group_id group, const entries_
   while (to != runs_.end() && to->first <= last) ++to;
   // Adjacent entries are moved together. Only entries that a snapshot covers may precede them.
   if (from != to && (std::prev(to)->last() != last || std::max(from->first, start_.index.next()) != first))
-    return "the moved entries from " + text(first) + " to " + text(last) + " are not adjacent in the log";
+    return std::format("the moved entries from {} to {} are not adjacent in the log", text(first), text(last));
   const std::uint64_t logged = from != runs_.end() ? from->logged : logged_;
   for (auto it = from; it != to; ++it) uses.remove(it->segment, group, it->on_disk);
   for (entry_run& run : fresh) {
@@ -265,11 +266,11 @@ bool group_log::is_missing(log_index index) const {
 std::optional<std::string> group_log::check() const {
   log_index next = start_.index.next();
   for (const entry_run& run : runs_) {
-    if (run.first > next) return "entries from " + text(next) + " to " + text(run.first.prev()) + " are missing";
+    if (run.first > next) return std::format("entries from {} to {} are missing", text(next), text(run.first.prev()));
     next = run.last().next();
   }
   if (commit_ > last())
-    return "the log ends at " + text(last()) + ", and " + text(commit_) + " is known to be committed";
+    return std::format("the log ends at {}, and {} is known to be committed", text(last()), text(commit_));
   return std::nullopt;
 }
 

@@ -12,6 +12,7 @@
 #include "coro/utc.hpp"
 
 #include <algorithm>
+#include <format>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -36,34 +37,36 @@ std::string list(const std::vector<node_id>& ids) {
 }
 
 std::string describe(const snapshot_mark& m) {
-  std::string s = "index " + text(m.index) + " term " + text(m.term) + " voters " + list(m.members.voters);
-  if (!m.members.outgoing.empty()) s += " outgoing " + list(m.members.outgoing);
-  if (!m.members.learners.empty()) s += " learners " + list(m.members.learners);
+  std::string s = std::format("index {} term {} voters {}", text(m.index), text(m.term), list(m.members.voters));
+  if (!m.members.outgoing.empty()) s += std::format(" outgoing {}", list(m.members.outgoing));
+  if (!m.members.learners.empty()) s += std::format(" learners {}", list(m.members.learners));
   return s;
 }
 
 std::string describe(const hard_state& h) {
-  return "term " + text(h.term) + " vote " + (h.vote ? hex64(h.vote.value()) : "none");
+  return std::format("term {} vote {}", text(h.term), h.vote ? hex64(h.vote.value()) : "none");
 }
 
 struct describe_record {
   std::string operator()(const opening_record& r) const {
-    return "opening: " + describe(r.hard) + " commit " + text(r.commit) + ", log begins after " + describe(r.start) +
-           ", snapshot at " + text(r.snapshot.index);
+    return std::format("opening: {} commit {}, log begins after {}, snapshot at {}", describe(r.hard), text(r.commit),
+                       describe(r.start), text(r.snapshot.index));
   }
   std::string operator()(const hard_record& r) const { return describe(r.hard); }
-  std::string operator()(const install_record& r) const { return "log starts again after " + describe(r.mark); }
-  std::string operator()(const commit_record& r) const { return "commit " + text(r.index); }
-  std::string operator()(const prefix_record& r) const {
-    return "log begins after index " + text(r.start) + " term " + text(r.start_term) + ", snapshot at " +
-           describe(r.mark);
+  std::string operator()(const install_record& r) const {
+    return std::format("log starts again after {}", describe(r.mark));
   }
-  std::string operator()(const moved_record& r) const { return "moved " + (*this)(r.entries); }
+  std::string operator()(const commit_record& r) const { return std::format("commit {}", text(r.index)); }
+  std::string operator()(const prefix_record& r) const {
+    return std::format("log begins after index {} term {}, snapshot at {}", text(r.start), text(r.start_term),
+                       describe(r.mark));
+  }
+  std::string operator()(const moved_record& r) const { return std::format("moved {}", (*this)(r.entries)); }
   std::string operator()(const entries_record& r) const {
     std::string s =
-        "entries " + text(r.first) + " to " + text(r.first + (r.count - 1)) + ", " + text(r.bytes.size()) + " bytes";
+        std::format("entries {} to {}, {} bytes", text(r.first), text(r.first + (r.count - 1)), text(r.bytes.size()));
     const std::optional<entry_header> h = read_entry_header(r.bytes);
-    return h ? s + ", term " + text(h->term) : s;
+    return h ? std::format("{}, term {}", s, text(h->term)) : s;
   }
 };
 
@@ -77,7 +80,7 @@ std::string check_entries(const record& r) {
   std::span<const std::byte> rest(chunk.data(), entries->bytes.size());
   for (std::uint32_t i = 0; i < entries->count; ++i) {
     const entry::parsed p = entry::parse(chunk, rest, r.group);
-    const std::string name = "entry " + text(entries->first + i) + ": ";
+    const std::string name = std::format("entry {}: ", text(entries->first + i));
     if (!p.value) return name + quorumd::describe(p.error);
     if (p.value->index() != entries->first + i) return name + "it has another index";
     rest = rest.subspan(p.value->encoded().size());
@@ -114,7 +117,7 @@ class wal_walk {
     const parsed_segment_header& parsed = reader.header();
     if (parsed.state == header_state::other_version) {
       tell(inspected_kind::problem, path, 0, block_bytes,
-           "format version " + text(parsed.version) + ", not readable here");
+           std::format("format version {}, not readable here", text(parsed.version)));
       return {};
     }
     if (parsed.state != header_state::good) return without_header(reader);
@@ -124,9 +127,9 @@ class wal_walk {
                                  ? ""
                                  : " (from an earlier use of the file, which was recycled and not started yet)";
     tell(inspected_kind::segment, path, 0, block_bytes,
-         "segment " + text(h.sequence) + " id " + hex64(h.id) + ", first batch " + text(h.first_number) +
-             ", previous id " + hex64(h.previous_id) + " ends at " + text(h.previous_end) + ", oldest needed segment " +
-             text(h.oldest) + life);
+         std::format("segment {} id {}, first batch {}, previous id {} ends at {}, oldest needed segment {}{}",
+                     text(h.sequence), hex64(h.id), text(h.first_number), hex64(h.previous_id), text(h.previous_end),
+                     text(h.oldest), life));
     return batches(reader, h);
   }
 
@@ -149,8 +152,9 @@ class wal_walk {
     for (const recovered_group& g : *checked)
       if (g.lost)
         tell(inspected_kind::problem, directory, 0, 0,
-             "group " + text(g.group) + ": the log has lost its end, and may lack acknowledged entries after entry " +
-                 text(g.last) + ". A start gets them from the other members");
+             std::format("group {}: the log has lost its end, and may lack acknowledged entries after entry {}. A "
+                         "start gets them from the other members",
+                         text(g.group), text(g.last)));
     return {};
   }
 
@@ -166,7 +170,7 @@ class wal_walk {
       result<void> allowed = check_member_loss(lost);
       if (allowed)
         tell(inspected_kind::damage, lost.why.path, lost.why.offset.value_or(0), 0,
-             lost.why.detail + ". No vote is lost, and a start gets the blocks from the other members");
+             std::format("{}. No vote is lost, and a start gets the blocks from the other members", lost.why.detail));
       return allowed;
     });
   }
@@ -230,22 +234,23 @@ class wal_walk {
   void batch(const std::string& path, std::uint64_t offset, const segment_reader::batch& b,
              std::span<const std::byte> bytes) {
     tell(inspected_kind::batch, path, offset, b.padded,
-         "batch " + text(b.header.number) + ", durable up to " + text(b.header.durable) + ", " +
-             text(b.header.records) + " records in " + text(b.header.length) + " bytes");
+         std::format("batch {}, durable up to {}, {} records in {} bytes", text(b.header.number),
+                     text(b.header.durable), text(b.header.records), text(b.header.length)));
     const bool is_whole = b.state == segment_reader::found::good;
     if (!is_whole)
-      tell(inspected_kind::damage, path, offset, b.padded, b.why + ": payloads or padding are damaged or torn");
+      tell(inspected_kind::damage, path, offset, b.padded,
+           std::format("{}: payloads or padding are damaged or torn", b.why));
     record_reader records(bytes);
     while (const std::optional<record> r = records.next()) {
       const std::uint64_t at =
           offset + batch_header_bytes + static_cast<std::uint64_t>(r->encoded.data() - bytes.data());
       tell(inspected_kind::record, path, at, r->encoded.size(),
-           "group " + text(r->group) + ": " + std::visit(describe_record(), r->body));
+           std::format("group {}: {}", text(r->group), std::visit(describe_record(), r->body)));
       const std::string problem = check_entries(*r);
       if (problem.empty()) continue;
       if (is_member_ && r->group == member_chain_group)
         tell(inspected_kind::damage, path, at, r->encoded.size(),
-             problem + ". The member fetches this block again if it needs it");
+             std::format("{}. The member fetches this block again if it needs it", problem));
       else
         tell(is_whole ? inspected_kind::problem : file_damage_, path, at, r->encoded.size(), problem);
     }
@@ -258,10 +263,10 @@ class wal_walk {
     if (!proof) return proof.error();
     if (*proof)
       tell(file_damage_, reader.path(), offset, 0,
-           "corrupt: " + why + ", but the batch at offset " + text(**proof) + " says that batch " + text(number) +
-               " was durable");
+           std::format("corrupt: {}, but the batch at offset {} says that batch {} was durable", why, text(**proof),
+                       text(number)));
     else
-      tell(inspected_kind::end, reader.path(), offset, 0, "ends before batch " + text(number) + ": " + why);
+      tell(inspected_kind::end, reader.path(), offset, 0, std::format("ends before batch {}: {}", text(number), why));
     return {};
   }
 
@@ -311,9 +316,10 @@ namespace {
 result<void> inspect_blocks(snapshot_reader& reader, const std::string& path, const inspection_sink& sink) {
   const snapshot_info& info = reader.info();
   sink({inspected_kind::snapshot, path, 0, reader.bytes(),
-        "snapshot of cluster " + hex64(info.cluster.value()) + " group " + text(info.group) + ", " +
-            describe(info.mark) + (info.is_packed ? ", packed" : "") +
-            (info.created_unix_ms == 0 ? "" : ", created at " + coro::utc_text(info.created_unix_ms))});
+        std::format("snapshot of cluster {} group {}, {}{}{}", hex64(info.cluster.value()), text(info.group),
+                    describe(info.mark), info.is_packed ? ", packed" : "",
+                    info.created_unix_ms == 0 ? ""
+                                              : std::format(", created at {}", coro::utc_text(info.created_unix_ms)))});
   std::vector<std::byte> block;
   for (std::uint64_t n = 1;; ++n) {
     const std::uint64_t at = reader.position();
@@ -325,13 +331,13 @@ result<void> inspect_blocks(snapshot_reader& reader, const std::string& path, co
       return {};
     }
     if (!*more) {
-      sink({inspected_kind::end, path, at, reader.bytes() - at, "whole: " + text(n - 1) + " blocks"});
+      sink({inspected_kind::end, path, at, reader.bytes() - at, std::format("whole: {} blocks", text(n - 1))});
       return {};
     }
     const std::uint64_t stored = reader.position() - at - snapshot_block_head_bytes;
     sink({inspected_kind::block, path, at, stored,
-          "block " + text(n) + ", " + text(stored) + " bytes" +
-              (stored == block.size() ? "" : ", compressed from " + text(block.size()))});
+          std::format("block {}, {} bytes{}", text(n), text(stored),
+                      stored == block.size() ? "" : std::format(", compressed from {}", text(block.size())))});
   }
 }
 
@@ -359,7 +365,7 @@ result<void> inspect_snapshot(file_system& fs, const std::string& path, const in
     const error& e = parts.error();
     if (e.code != error_code::corrupt && e.code != error_code::version) return e;
     if (!parse_snapshot_name(std::string_view(path).substr(path.rfind('/') + 1), snapshot_published))
-      return error(error_code::not_found, path, "this is not a snapshot: " + e.detail);
+      return error(error_code::not_found, path, std::format("this is not a snapshot: {}", e.detail));
     sink({inspected_kind::problem, path, e.offset.value_or(0), 0, e.detail + what_a_start_does});
     return {};
   }

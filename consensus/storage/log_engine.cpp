@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <utility>
 
 namespace quorumd::storage {
@@ -21,7 +22,7 @@ error damaged_entry(const std::string& path, std::uint64_t offset, group_id grou
                     const entry::parsed& found) {
   const std::string what = found.value ? "this is another entry" : describe(found.error);
   return error(error_code::corrupt, path,
-               what + ". It is never served. The next start repairs it with a copy from another member")
+               std::format("{}. It is never served. The next start repairs it with a copy from another member", what))
       .at(offset)
       .of(group, index);
 }
@@ -278,7 +279,7 @@ result<log_engine::outcome> log_engine::persist(encoded_batch batch) {
   ++next_number_;
   const std::optional<contradiction> wrong = remember(batch_at + batch_builder::records_offset);
   if (wrong)
-    return error(error_code::corrupt, current_->path(), "a write contradicts the log: " + wrong->what)
+    return error(error_code::corrupt, current_->path(), std::format("a write contradicts the log: {}", wrong->what))
         .at(batch_at)
         .of(wrong->group, log_index());
   if (opening) free_below(*batch.oldest);

@@ -5,6 +5,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <utility>
 
 namespace quorumd::storage {
@@ -12,7 +13,7 @@ namespace {
 
 error failed_call(const char* call, const std::string& path) {
   const bool full = errno == ENOSPC || errno == EDQUOT || errno == EFBIG;
-  return {full ? error_code::no_space : error_code::io, path, std::string(call) + ": " + std::strerror(errno)};
+  return {full ? error_code::no_space : error_code::io, path, std::format("{}: {}", call, std::strerror(errno))};
 }
 
 } // namespace
@@ -29,7 +30,7 @@ result<std::unique_ptr<new_file>> new_file::create(file_system& files, const std
   if (nameless >= 0) return adopt(nameless, {});
   if (errno != EOPNOTSUPP && errno != EISDIR && errno != EINVAL) return failed_call("open", directory);
   for (unsigned n = 0;; ++n) { // a command may have several
-    std::string part = join(directory, "quorumd-" + std::to_string(::getpid()) + "-" + std::to_string(n) + ".part");
+    std::string part = join(directory, std::format("quorumd-{}-{}.part", ::getpid(), n));
     const int named = ::open(part.c_str(), O_CREAT | O_EXCL | O_RDWR | O_CLOEXEC, 0640);
     if (named >= 0) return adopt(named, std::move(part));
     if (errno != EEXIST) return failed_call("open", part);
@@ -41,7 +42,7 @@ new_file::new_file(file_system& files, std::string directory, int fd, std::strin
     , directory_(std::move(directory))
     , fd_(fd)
     , part_(std::move(part))
-    , path_(part_.empty() ? "/proc/self/fd/" + std::to_string(fd) : part_) {}
+    , path_(part_.empty() ? std::format("/proc/self/fd/{}", fd) : part_) {}
 
 new_file::~new_file() {
   ::close(fd_);

@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <format>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -52,15 +53,17 @@ std::string repair_of_access(const std::string& path, bool makes_directory) {
   std::string existing = path;
   while (::stat(existing.c_str(), &s) != 0 && existing != "/" && existing != ".") existing = parent_of(existing);
   const std::string self = user_name(::geteuid());
-  if (s.st_uid == ::geteuid()) return ". The mode of " + existing + " denies this to its owner, " + self;
+  if (s.st_uid == ::geteuid()) return std::format(". The mode of {} denies this to its owner, {}", existing, self);
   const std::string facts =
-      ". " + existing + " belongs to " + user_name(s.st_uid) + ", and this process runs as " + self;
+      std::format(". {} belongs to {}, and this process runs as {}", existing, user_name(s.st_uid), self);
   for (std::string above = existing; above != "/" && above != "."; above = parent_of(above))
-    if (is_own_data_directory(above)) return facts + ". As root, run: chown -R " + self + ": " + as_argument(above);
+    if (is_own_data_directory(above))
+      return std::format("{}. As root, run: chown -R {}: {}", facts, self, as_argument(above));
   if (makes_directory && is_missing)
-    return facts + ". As root, run: install -d -m 700 -o " + self + " " + as_argument(path);
-  return facts +
-         ". Run quorumd as the daemon's user, which must own the data directory and its files, or choose another path";
+    return std::format("{}. As root, run: install -d -m 700 -o {} {}", facts, self, as_argument(path));
+  return std::format(
+      "{}. Run quorumd as the daemon's user, which must own the data directory and its files, or choose another path",
+      facts);
 }
 
 /// Converts errno of the call into an error.
@@ -70,7 +73,7 @@ error failed(const char* call, const std::string& path, int number) {
   if (number == ENOSPC || number == EDQUOT || number == EFBIG) code = error_code::no_space;
   if (number == ENOENT) code = error_code::not_found;
   if (number == EEXIST) code = error_code::exists;
-  std::string detail = std::string(call) + ": " + std::strerror(number);
+  std::string detail = std::format("{}: {}", call, std::strerror(number));
   if (number == EACCES && ::geteuid() != 0) detail += repair_of_access(path, std::string_view(call) == "mkdir");
   return {code, path, std::move(detail)};
 }
@@ -246,7 +249,7 @@ std::string holder_of(int fd) {
   const std::string_view digits(text, got > 0 ? static_cast<std::size_t>(got) : 0);
   const std::size_t end = digits.find_first_not_of("0123456789");
   const std::string_view pid = digits.substr(0, end);
-  return pid.empty() ? std::string("another process") : "the process with pid " + std::string(pid);
+  return pid.empty() ? std::string("another process") : std::format("the process with pid {}", pid);
 }
 
 } // namespace
@@ -331,9 +334,9 @@ result<std::unique_ptr<file_lock>> posix_files::lock(const std::string& path) {
   if (fd.get() < 0) return failed("open", path, errno);
   if (uninterrupted([&] { return ::flock(fd.get(), LOCK_EX | LOCK_NB); }) != 0) {
     if (errno != EWOULDBLOCK) return failed("lock", path, errno);
-    return error(error_code::locked, path, holder_of(fd.get()) + " holds the lock");
+    return error(error_code::locked, path, std::format("{} holds the lock", holder_of(fd.get())));
   }
-  const std::string pid = std::to_string(::getpid()) + "\n";
+  const std::string pid = std::format("{}\n", ::getpid());
   if (::ftruncate(fd.get(), 0) != 0) return failed("truncate", path, errno);
   // The pid is only a hint for other processes. A full disk must not stop a daemon from starting.
   if (::pwrite(fd.get(), pid.data(), pid.size(), 0) < 0 && errno != ENOSPC && errno != EFBIG)

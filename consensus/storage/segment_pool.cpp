@@ -5,6 +5,7 @@
 #include "consensus/types/invariant.hpp"
 
 #include <algorithm>
+#include <format>
 #include <span>
 #include <utility>
 
@@ -441,8 +442,7 @@ void segment_pool::now_full(const error& why, std::uint64_t needed) {
 
 void segment_pool::run_out_of_headroom() {
   now_full({error_code::no_space, directory_,
-            "the log and a snapshot of about " + std::to_string(budget_.claimed().snapshot_bytes) +
-                " bytes do not both fit"},
+            std::format("the log and a snapshot of about {} bytes do not both fit", budget_.claimed().snapshot_bytes)},
            0);
 }
 
@@ -638,9 +638,9 @@ space_status segment_pool::space() const {
   space_status s{.accepting_puts = !full_, .volume = directory_, .needed_bytes = 0, .free_bytes = free_, .message = {}};
   if (!full_) return s;
   s.needed_bytes = free_bytes_wanted();
-  s.message = why_ + "; quorumd refuses puts until the volume of " + directory_ + " has " +
-              std::to_string(s.needed_bytes) + " bytes free (" + std::to_string(free_) +
-              " at the last check): free some space, or ";
+  s.message = std::format(
+      "{}; quorumd refuses puts until the volume of {} has {} bytes free ({} at the last check): free some space, or ",
+      why_, directory_, s.needed_bytes, free_);
   // Deletes free space only through a snapshot, and only a group with a claim takes one for that purpose.
   s.message += budget_.has_claims() ? "delete keys and compact" : "enlarge the volume";
   return s;

@@ -1,6 +1,7 @@
 #include "consensus/storage/segment_reader.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::storage {
@@ -73,7 +74,7 @@ result<segment_reader::batch> segment_reader::read(std::uint64_t offset, const e
     return b;
   }
   if (e.number && header->number != *e.number) {
-    b.why = "batch " + std::to_string(header->number) + " is in the place of batch " + std::to_string(*e.number) + "";
+    b.why = std::format("batch {} is in the place of batch {}", header->number, *e.number);
     return b;
   }
   b.state = found::good;

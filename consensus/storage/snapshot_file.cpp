@@ -6,6 +6,7 @@
 #include "consensus/types/little_endian.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::storage {
@@ -235,11 +236,10 @@ result<std::unique_ptr<snapshot_reader>> snapshot_reader::open(result<std::uniqu
   parsed_snapshot_header parsed = parse_snapshot_header(header, version);
   if (parsed.state == parsed_snapshot_header::state::other_version)
     return error(error_code::version, path,
-                 "the snapshot has format version " + std::to_string(parsed.version) + ", and this needs " +
-                     std::to_string(version) +
-                     (version == snapshot_format_version ? " or " + std::to_string(packed_snapshot_version) : "") +
-                     (parsed.version < version ? ": 'quorumd serve' upgrades the data directory when it starts"
-                                               : ": use the version that wrote it"));
+                 std::format("the snapshot has format version {}, and this needs {}{}{}", parsed.version, version,
+                             version == snapshot_format_version ? std::format(" or {}", packed_snapshot_version) : "",
+                             parsed.version < version ? ": 'quorumd serve' upgrades the data directory when it starts"
+                                                      : ": use the version that wrote it"));
   if (parsed.state != parsed_snapshot_header::state::good) return damaged(path, 0, "the header is damaged");
   if (*size < header.size() + snapshot_footer_bytes) return damaged(path, *size, "the snapshot is incomplete");
   const result<std::optional<std::uint64_t>> end = end_of_snapshot(**f, *size, parsed.info);

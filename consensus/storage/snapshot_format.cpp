@@ -6,6 +6,7 @@
 #include "consensus/types/number.hpp"
 
 #include <algorithm>
+#include <format>
 #include <iterator>
 
 namespace quorumd::storage {
@@ -127,7 +128,7 @@ std::optional<snapshot_footer> parse_snapshot_footer(std::span<const std::byte> 
 }
 
 std::string snapshot_name(group_id group, log_index index, quorumd::term term, std::string_view kind) {
-  return hex64(group.value()) + '-' + hex64(index.value()) + '-' + hex64(term.value()) + std::string(kind);
+  return std::format("{}-{}-{}{}", hex64(group.value()), hex64(index.value()), hex64(term.value()), kind);
 }
 
 std::optional<parsed_snapshot_name> parse_snapshot_name(std::string_view name, std::string_view kind) {

@@ -2,6 +2,7 @@
 
 #include <boost/throw_exception.hpp>
 
+#include <format>
 #include <stdexcept>
 
 namespace quorumd::storage {
@@ -39,7 +40,7 @@ std::string error::message() const {
   text += describe(code);
   std::string where;
   const auto add = [&](const char* name, std::uint64_t value) {
-    where += (where.empty() ? " (" : ", ") + std::string(name) + ' ' + std::to_string(value);
+    where += std::format("{}{} {}", where.empty() ? " (" : ", ", name, value);
   };
   if (offset) add("offset", *offset);
   if (group) add("group", group->value());

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <format>
 
 namespace quorumd::storage {
 namespace {
@@ -196,7 +197,7 @@ std::optional<record> record_reader::next() {
   const std::span<const std::byte> all = rest_.first(record_header_bytes + bytes);
   std::optional<record_body> body = parse_body(kind, all.subspan(record_header_bytes));
   if (!body) {
-    problem_ = "a record of kind " + std::to_string(kind) + " is unknown";
+    problem_ = std::format("a record of kind {} is unknown", kind);
     return std::nullopt;
   }
   record r{group_id(get64(all, 8)), std::move(*body), all};

@@ -3,6 +3,7 @@
 #include "consensus/types/invariant.hpp"
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <utility>
 
@@ -26,11 +27,13 @@ result<void> recovery::align(batch_builder& b, group_logs& groups, std::span<con
     if (group == journal_group || group == options_.refetched) continue;
     const auto s = newest.find(group);
     if (log.start().index.value() == 0 || (s != newest.end() && s->second.index >= log.start().index)) continue;
-    return error(error_code::corrupt, directory_,
-                 "the log begins after entry " + std::to_string(log.start().index.value()) +
-                     ", and no whole snapshot covers the entries before that. Removing files does not help. If a sound "
-                     "copy of the snapshot exists, put it back; else keep the directory for inspection and treat this "
-                     "member as lost (docs/operating/troubleshooting.md says how to go on)")
+    return error(
+               error_code::corrupt, directory_,
+               std::format(
+                   "the log begins after entry {}, and no whole snapshot covers the entries before that. Removing "
+                   "files does not help. If a sound copy of the snapshot exists, put it back; else keep the directory "
+                   "for inspection and treat this member as lost (docs/operating/troubleshooting.md says how to go on)",
+                   log.start().index.value()))
         .of(group, log.start().index);
   }
   for (const auto& [group, mark] : newest) {
@@ -233,7 +236,7 @@ result<void> recovery::accept_loss(const group_logs& groups, const end_repair& r
   if (!refetch) return corrupt_log(lost.why.path, end_.offset, lost.why.detail);
   const result<void> accepted = refetch(lost);
   if (accepted) return {};
-  lost.why.detail += ", so acknowledged writes may be missing. " + accepted.error().detail;
+  lost.why.detail += std::format(", so acknowledged writes may be missing. {}", accepted.error().detail);
   return lost.why;
 }
 
@@ -414,7 +417,7 @@ result<opened_log> recover_log(file_system& fs, const std::string& directory, co
     const result<void> restored = repair(r.needed(), opened.error());
     if (!restored) {
       error why = opened.error();
-      why.detail += ". It could not be repaired: " + restored.error().message();
+      why.detail += std::format(". It could not be repaired: {}", restored.error().message());
       return why;
     }
   } // the repaired entries are read again, as after a crash during the repair

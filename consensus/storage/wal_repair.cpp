@@ -2,6 +2,7 @@
 #include "consensus/types/crc32c.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::storage {
@@ -34,11 +35,10 @@ result<void> recovery::check_lost(const group_logs& groups) {
   }
   if (needed_.empty()) return {};
   const lost_entry& first = needed_.front();
-  const std::string more =
-      needed_.size() == 1 ? "" : ", and those of " + std::to_string(needed_.size() - 1) + " more entries";
+  const std::string more = needed_.size() == 1 ? "" : std::format(", and those of {} more entries", needed_.size() - 1);
   return error(error_code::corrupt, first.path,
-               "the payload of an entry is damaged" + more +
-                   ", and everything else in the log is whole: " + lost_entries_advice)
+               std::format("the payload of an entry is damaged{}, and everything else in the log is whole: {}", more,
+                           lost_entries_advice))
       .at(first.offset)
       .of(first.header.group, first.header.index);
 }
@@ -70,7 +70,7 @@ void recovery::note_damage(const found_segment& s, std::uint64_t offset, std::sp
   for (const lost_payload& l : lost) lost_.push_back({s.where.sequence, {s.where.path, offset + l.offset, l.header}});
   damage_.push_back(
       error(error_code::corrupt, s.where.path,
-            "batch " + std::to_string(next_number_) + " is damaged, but the log no longer needs the damaged part")
+            std::format("batch {} is damaged, but the log no longer needs the damaged part", next_number_))
           .at(offset));
 }
 

@@ -3,12 +3,13 @@
 #include "consensus/types/invariant.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::storage {
 
 error corrupt_log(const std::string& path, std::uint64_t offset, const std::string& what) {
-  return error(error_code::corrupt, path, what + "; " + corrupt_log_advice).at(offset);
+  return error(error_code::corrupt, path, std::format("{}; {}", what, corrupt_log_advice)).at(offset);
 }
 
 result<void> recovery::scan() {
@@ -22,11 +23,11 @@ result<void> recovery::scan() {
     const parsed_segment_header header = (*reader)->header();
     if (header.state == header_state::other_version)
       return error(error_code::version, path_of(*sequence),
-                   "the segment has format version " + std::to_string(header.version) + ", and this needs " +
-                       std::to_string(wal_format_version) +
-                       (header.version < wal_format_version
-                            ? ": 'quorumd serve' upgrades the data directory when it starts"
-                            : ": use the version that wrote it"));
+                   std::format("the segment has format version {}, and this needs {}{}", header.version,
+                               wal_format_version,
+                               header.version < wal_format_version
+                                   ? ": 'quorumd serve' upgrades the data directory when it starts"
+                                   : ": use the version that wrote it"));
     all_[*sequence] = {{*sequence, path_of(*sequence), (*reader)->bytes()}, header};
   }
   const result<std::optional<std::uint64_t>> reached = extent_.read();
@@ -51,8 +52,8 @@ result<void> recovery::check_extent() const {
   if (last_ == 0 && reached_ != 0)
     return corrupt_log(
         directory_, 0,
-        std::string("the log is missing") + (all_.empty() ? "" : ", or the beginning of each segment is damaged") +
-            ". It had reached segment " + segment_name(reached_) + ": bring back any files that were moved away");
+        std::format("the log is missing{}. It had reached segment {}: bring back any files that were moved away",
+                    all_.empty() ? "" : ", or the beginning of each segment is damaged", segment_name(reached_)));
   if (last_ == 0 && seal_) return corrupt_log(directory_, 0, "the log has a seal, but its segments are missing");
   for (std::uint64_t sequence = last_ + 1; sequence <= reached_; ++sequence) {
     const auto s = all_.find(sequence);
@@ -81,8 +82,7 @@ result<bool> recovery::opening_is_torn(const found_segment& s) {
   if (!readable) return readable.error();
   if (*readable) return false;
   return corrupt_log(s.where.path, block_bytes,
-                     b->why + ", but " + *proof + " says that batch " + std::to_string(h.first_number) +
-                         " was durable");
+                     std::format("{}, but {} says that batch {} was durable", b->why, *proof, h.first_number));
 }
 
 result<void> recovery::find_last() {
@@ -103,8 +103,8 @@ result<void> recovery::find_last() {
     oldest_ = it->second.header.header.oldest;
     if (oldest_ > last_)
       return corrupt_log(it->second.where.path, 0,
-                         "the header of the segment says that the log begins at segment " + segment_name(oldest_) +
-                             ", which is later");
+                         std::format("the header of the segment says that the log begins at segment {}, which is later",
+                                     segment_name(oldest_)));
     break;
   }
   if (last_ == 0 && tail_end_ == 0) return check_never_started();
@@ -140,7 +140,7 @@ result<void> recovery::check_chain() {
                          "the first batch is damaged, and the log has already freed segments before it");
     if (it == all_.end())
       return corrupt_log(path_of(sequence), 0,
-                         "the segment is missing, and segment " + segment_name(last_) + " needs it");
+                         std::format("the segment is missing, and segment {} needs it", segment_name(last_)));
     const segment_header& h = it->second.header.header;
     if (!it->second.started())
       return corrupt_log(path_of(sequence), 0, "the header of the segment is damaged, but later segments exist");
@@ -179,8 +179,7 @@ result<void> recovery::replay_segment(const found_segment& s, std::uint64_t end_
   const segment_header& h = s.header.header;
   if (h.first_number != next_number_)
     return corrupt_log(s.where.path, 0,
-                       "the segment begins with batch " + std::to_string(h.first_number) + " and not " +
-                           std::to_string(next_number_));
+                       std::format("the segment begins with batch {} and not {}", h.first_number, next_number_));
   std::uint64_t offset = block_bytes;
   while (is_last || offset < end_at_least) {
     const segment_reader::expected e{h.id, next_number_};
@@ -238,15 +237,14 @@ result<std::string> recovery::find_durable(segment_reader& reader, const found_s
   if (offset == block_bytes && is_sealed(s, number)) return std::string("the seal");
   const result<std::optional<std::uint64_t>> proof = reader.find_proof(offset, s.header.header.id, number);
   if (!proof) return proof.error();
-  return *proof ? "the batch at offset " + std::to_string(**proof) : std::string();
+  return *proof ? std::format("the batch at offset {}", **proof) : std::string();
 }
 
 error recovery::refuse(segment_reader& reader, const found_segment& s, std::uint64_t offset, const std::string& why,
                        const std::string& proof) const {
-  return name_entry(
-      reader, offset,
-      corrupt_log(s.where.path, offset,
-                  why + ", but " + proof + " says that batch " + std::to_string(next_number_) + " was durable"));
+  return name_entry(reader, offset,
+                    corrupt_log(s.where.path, offset,
+                                std::format("{}, but {} says that batch {} was durable", why, proof, next_number_)));
 }
 
 /// If only payloads of a durable batch are damaged, the replay can use it. It notes the damaged entries, and decides at
@@ -318,7 +316,7 @@ result<void> recovery::apply_pending() {
       apply_batch(groups_, pending_, pending_segment_, pending_offset_ + batch_header_bytes);
   if (!wrong) return {};
   return corrupt_log(path_of(pending_segment_), pending_offset_,
-                     "batch " + std::to_string(pending_number_) + ": " + wrong->what)
+                     std::format("batch {}: {}", pending_number_, wrong->what))
       .of(wrong->group, groups_.by_id[wrong->group].last().next());
 }
 

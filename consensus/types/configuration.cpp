@@ -3,6 +3,7 @@
 #include "consensus/types/little_endian.hpp"
 
 #include <algorithm>
+#include <format>
 #include <functional>
 
 namespace quorumd {
@@ -16,7 +17,7 @@ constexpr std::size_t header_bytes = 8;
 std::optional<std::string> validate(const configuration& c) {
   if (c.voters.empty()) return "the configuration has no voters";
   for (const auto* set : {&c.voters, &c.outgoing, &c.learners}) {
-    if (set->size() > voters_max) return "the configuration has more than " + std::to_string(voters_max) + " members";
+    if (set->size() > voters_max) return std::format("the configuration has more than {} members", voters_max);
     if (std::adjacent_find(set->begin(), set->end(), std::greater_equal<>()) != set->end())
       return "the members of the configuration are not sorted, or one is listed twice";
     if (!set->empty() && !set->front()) return "the configuration names node 0";

@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <format>
 #include <system_error>
 #include <utility>
 
@@ -20,7 +21,7 @@ namespace quorumd::api {
 namespace {
 
 std::string sentence(const std::string& what, const std::string& path, int error) {
-  return "the admin socket " + path + ": " + what + ": " + std::strerror(error);
+  return std::format("the admin socket {}: {}: {}", path, what, std::strerror(error));
 }
 
 bool is_out_of_space(int error) {
@@ -41,7 +42,8 @@ admin_socket::opened admin_socket::open(coro::loop& owner, coro::network& net, c
   struct stat there{};
   if (::lstat(path.c_str(), &there) == 0 && !S_ISSOCK(there.st_mode))
     return {nullptr, nullptr,
-            "the admin socket " + path + ": this path exists and is not a socket. Set listen.admin to another path"};
+            std::format("the admin socket {}: this path exists and is not a socket. Set listen.admin to another path",
+                        path)};
   std::error_code ignored; // if the directory is missing, open() below reports it
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
   const int lock = ::open((path + ".lock").c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
@@ -49,7 +51,8 @@ admin_socket::opened admin_socket::open(coro::loop& owner, coro::network& net, c
     return {nullptr, nullptr, sentence("cannot open its lock", path, why), is_out_of_space(why)};
   if (::flock(lock, LOCK_EX | LOCK_NB) != 0) {
     ::close(lock);
-    return {nullptr, nullptr, "the admin socket " + path + ": another daemon uses it. Set another listen.admin"};
+    return {nullptr, nullptr,
+            std::format("the admin socket {}: another daemon uses it. Set another listen.admin", path)};
   }
   // Its destructor removes the socket, which needs the lock.
   std::unique_ptr<admin_socket> socket(new admin_socket(path, lock));
@@ -57,9 +60,10 @@ admin_socket::opened admin_socket::open(coro::loop& owner, coro::network& net, c
     return {nullptr, nullptr, sentence("cannot remove the old socket", path, errno)};
   auto acceptor = net.listen_local(owner, path);
   if (!acceptor && acceptor.error() == boost::system::errc::filename_too_long)
-    return {nullptr, nullptr, "the admin socket " + path + ": its file name is too long. Shorten it in listen.admin"};
+    return {nullptr, nullptr,
+            std::format("the admin socket {}: its file name is too long. Shorten it in listen.admin", path)};
   if (!acceptor)
-    return {nullptr, nullptr, "the admin socket " + path + ": cannot listen: " + acceptor.error().message(),
+    return {nullptr, nullptr, std::format("the admin socket {}: cannot listen: {}", path, acceptor.error().message()),
             is_out_of_space(acceptor.error().value())};
   if (::chmod(path.c_str(), 0666) != 0) return {nullptr, nullptr, sentence("cannot set its mode", path, errno)};
   return {std::move(socket), std::move(*acceptor), {}};
@@ -79,7 +83,7 @@ std::vector<std::string> admins::add(const std::vector<std::string>& users, cons
     else if (const passwd* found = ::getpwnam(name.c_str()))
       users_.push_back({found->pw_uid, level});
     else
-      unknown.push_back("admin.users: this machine has no user '" + name + "'");
+      unknown.push_back(std::format("admin.users: this machine has no user '{}'", name));
   }
   for (const std::string& item : groups) {
     const auto [name, level] = split_level(item);
@@ -88,7 +92,7 @@ std::vector<std::string> admins::add(const std::vector<std::string>& users, cons
     else if (const ::group* found = ::getgrnam(name.c_str()))
       groups_.push_back({found->gr_gid, level});
     else
-      unknown.push_back("admin.groups: this machine has no group '" + name + "'");
+      unknown.push_back(std::format("admin.groups: this machine has no group '{}'", name));
   }
   return unknown;
 }

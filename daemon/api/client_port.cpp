@@ -21,6 +21,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <format>
 #include <span>
 #include <string>
 #include <string_view>
@@ -171,11 +172,12 @@ void client_port::admit(loop_state& p, std::unique_ptr<coro::stream> s, const li
     if (c) o.admin = rights_of(*c);
     if (o.admin) {
       o.own = std::make_shared<const node::credentials>(
-          node::credentials{kv::caller::kind::member, "uid " + std::to_string(c->uid), {}, "admin socket"});
+          node::credentials{kv::caller::kind::member, std::format("uid {}", c->uid), {}, "admin socket"});
     } else {
-      const std::string why = c ? "user " + std::to_string(c->uid) +
-                                      " is neither root, the daemon's user, nor named in admin.users or admin.groups"
-                                : "the user of the connection is unknown, because its credentials cannot be read";
+      const std::string why =
+          c ? std::format("user {} is neither root, the daemon's user, nor named in admin.users or admin.groups",
+                          c->uid)
+            : "the user of the connection is unknown, because its credentials cannot be read";
       observer_.denied(why);
       refusal.emplace(wire::request_errc::denied, why);
     }

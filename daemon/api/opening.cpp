@@ -5,6 +5,7 @@
 #include "wire/http2/multiplexer.hpp"
 #include "wire/tls/invitation.hpp"
 
+#include <format>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -78,9 +79,8 @@ class http2_refuser final : http2::multiplexer::handler {
 };
 
 std::string http1_refusal(bool may_retry, const std::string& text) {
-  return std::string("HTTP/1.1 ") + (may_retry ? "503 Service Unavailable" : "403 Forbidden") +
-         "\r\nContent-Type: text/plain\r\nContent-Length: " + std::to_string(text.size() + 1) +
-         "\r\nConnection: close\r\n\r\n" + text + "\n";
+  return std::format("HTTP/1.1 {}\r\nContent-Type: text/plain\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}\n",
+                     may_retry ? "503 Service Unavailable" : "403 Forbidden", text.size() + 1, text);
 }
 
 } // namespace

@@ -1,5 +1,7 @@
 #include "daemon/archive/archiver.hpp"
 
+#include <format>
+
 namespace quorumd::archive {
 
 namespace {
@@ -73,8 +75,9 @@ archiver::performance archiver::perform(act::read_policy a) {
   const history_folder from = folder(a.history);
   auto read = co_await from.read_policy();
   if (!read && read.error().is == failure::kind::damaged)
-    co_return unavailable(read.error().text + ". It records the retention and the keys. Check --keep and --encrypt-to, "
-                                              "and then remove that object");
+    co_return unavailable(std::format(
+        "{}. It records the retention and the keys. Check --keep and --encrypt-to, and then remove that object",
+        read.error().text));
   co_return answer_of(std::move(read));
 }
 

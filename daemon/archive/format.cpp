@@ -10,6 +10,7 @@
 #include <absl/time/time.h>
 #include <algorithm>
 #include <cstring>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -65,8 +66,8 @@ std::string object_name::name() const {
                              : is == kind::seal     ? ".seal"
                              : is == kind::intent   ? ".intent"
                                                     : ".end";
-  return coro::utc_text(at_ms, coro::time_form::file_name_ms) + '-' + hex64(from.value()) + '-' + hex64(id.value()) +
-         suffix + (is_encrypted ? ".age" : "");
+  return std::format("{}-{}-{}{}{}", coro::utc_text(at_ms, coro::time_form::file_name_ms), hex64(from.value()),
+                     hex64(id.value()), suffix, is_encrypted ? ".age" : "");
 }
 
 std::optional<object_name> object_name::named(std::string_view name) {
@@ -165,7 +166,7 @@ result<std::vector<entry>> parse_entries(std::string_view bytes, group_id group)
   for (std::span<const std::byte> rest(chunk.data(), bytes.size()); !rest.empty();
        rest = rest.subspan(all.back().encoded().size())) {
     entry::parsed e = entry::parse(chunk, rest, group);
-    if (!e.value) return damaged(std::string("an entry is damaged: ") + describe(e.error));
+    if (!e.value) return damaged(std::format("an entry is damaged: {}", describe(e.error)));
     if (!all.empty() && e.value->index() != all.back().index().next()) return damaged("its entries have a gap");
     all.push_back(std::move(*e.value));
   }

@@ -4,6 +4,7 @@
 #include "daemon/node/keyspace/tenants/tenant_stores.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -92,7 +93,7 @@ result<> group_replay::take(const section& s, std::uint64_t piece_ms) {
     if (has_ended_ || e.index() < info_.mark.index) continue;
     if (e.index() == info_.mark.index && e.term() == info_.mark.term) continue;
     if (e.index() != info_.mark.index.next() || e.term() < info_.mark.term)
-      return damaged("it does not continue the state after entry " + std::to_string(info_.mark.index.value()));
+      return damaged(std::format("it does not continue the state after entry {}", info_.mark.index.value()));
     has_ended_ = ends_before(e, piece_ms > until_ms_);
     if (auto applied = has_ended_ ? result<>() : apply(e); !applied) return applied;
   }
@@ -112,7 +113,7 @@ result<> group_replay::apply(const entry& e) {
   if (!wanted) return {};
   ++hashes_compared_;
   if (queues_.marks().back().hash == wanted.mapped()) return {};
-  return damaged("after entry " + std::to_string(e.index().value()) + ", the state's hash differs from the member's");
+  return damaged(std::format("after entry {}, the state's hash differs from the member's", e.index().value()));
 }
 
 group_state group_replay::release() {

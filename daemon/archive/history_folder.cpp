@@ -2,6 +2,7 @@
 
 #include "consensus/types/hex.hpp"
 
+#include <format>
 #include <set>
 
 namespace quorumd::archive {
@@ -15,7 +16,7 @@ coro::task<result<std::optional<T>>> read_record(object_store* store, std::strin
   if (found) co_return std::optional(*found);
   if (found.error().is == failure::kind::missing || (may_be_damaged && found.error().is == failure::kind::damaged))
     co_return std::optional<T>();
-  co_return failure{found.error().is, path + ": " + found.error().text};
+  co_return failure{found.error().is, std::format("{}: {}", path, found.error().text)};
 }
 
 } // namespace

@@ -1,5 +1,7 @@
 #include "daemon/archive/object_check.hpp"
 
+#include <format>
+
 namespace quorumd::archive {
 
 coro::task<result<>> check_object(history_folder from, object_name o, const age_keys* identities,
@@ -16,7 +18,7 @@ coro::task<result<>> check_object(history_folder from, object_name o, const age_
     ++into->sound;
     co_return whole;
   }
-  const failure why{whole.error().is, from.path_of(o) + ": " + whole.error().text};
+  const failure why{whole.error().is, std::format("{}: {}", from.path_of(o), whole.error().text)};
   if (why.is == failure::kind::unavailable) co_return why;
   if (why.is == failure::kind::damaged)
     into->damage.push_back(why);

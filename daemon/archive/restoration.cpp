@@ -8,6 +8,7 @@
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -50,7 +51,7 @@ std::unique_ptr<kv::store> take_tenant(node::applier::state& from, const std::st
 }
 
 failure no_chain_to(const std::string& goal) {
-  return {failure::kind::missing, "no snapshot with an unbroken log leads to " + goal};
+  return {failure::kind::missing, std::format("no snapshot with an unbroken log leads to {}", goal)};
 }
 
 } // namespace
@@ -60,7 +61,8 @@ result<> restored::narrow_to(const std::string& keyspace) {
   auto store = keyspace == client::default_keyspace
                    ? std::move(first.state.store)
                    : take_tenant(groups[node::group_of_name(keyspace, groups.size()).value() - 1].state, keyspace);
-  if (!store) return failure{failure::kind::missing, "the cluster had no keyspace '" + keyspace + "' at that time"};
+  if (!store)
+    return failure{failure::kind::missing, std::format("the cluster had no keyspace '{}' at that time", keyspace)};
   first.info.mark.index = store->applied();
   first.state = {.store = std::move(store), .members = {}};
   groups.resize(1);
@@ -121,7 +123,7 @@ coro::task<restoration::found_chain> restoration::reach_head(std::optional<chain
     co_return other;
   }
   if (is_earlier && damage_.empty())
-    co_return with_good_time(no_chain_to("the archive's head at " + coro::utc_text(end.at_ms)));
+    co_return with_good_time(no_chain_to(std::format("the archive's head at {}", coro::utc_text(end.at_ms))));
   co_return std::optional<chain>();
 }
 
@@ -154,7 +156,7 @@ coro::task<restoration::found_chain> restoration::follow(std::optional<point_id>
       done = co_await replay(last);
     }
     if (done) co_return c;
-    const failure why{done.error().is, folder_.path_of(last) + ": " + done.error().text};
+    const failure why{done.error().is, std::format("{}: {}", folder_.path_of(last), done.error().text)};
     if (why.is == failure::kind::unavailable) co_return why;
     damage_.push_back(why);
     chains_.exclude(last);
@@ -170,8 +172,10 @@ failure restoration::missing_chain() const {
   }
   const std::string end = coro::utc_text(chains_.end_ms());
   if (options_.at_ms != latest && options_.at_ms > chains_.end_ms())
-    return {failure::kind::missing, "the archive ends at " + end + ". Leave out --to-time to get all that it has"};
-  return no_chain_to(options_.at_ms == latest ? "the archive's end at " + end : coro::utc_text(options_.at_ms));
+    return {failure::kind::missing,
+            std::format("the archive ends at {}. Leave out --to-time to get all that it has", end)};
+  return no_chain_to(options_.at_ms == latest ? std::format("the archive's end at {}", end)
+                                              : coro::utc_text(options_.at_ms));
 }
 
 std::vector<client::log_position> restoration::reached() const {
@@ -182,9 +186,9 @@ std::vector<client::log_position> restoration::reached() const {
 
 failure restoration::with_good_time(failure why) const {
   if (const auto good_ms = chains_.last_good(options_.at_ms))
-    why.text += ". The last good time is " + coro::utc_text(*good_ms);
+    why.text += std::format(". The last good time is {}", coro::utc_text(*good_ms));
   else if (const auto all = chains_.ranges(); !all.empty())
-    why.text += ". The first good time is " + coro::utc_text(all.front().from_ms);
+    why.text += std::format(". The first good time is {}", coro::utc_text(all.front().from_ms));
   return why;
 }
 
@@ -194,7 +198,7 @@ coro::task<result<>> restoration::load(object_name snapshot) {
   timed_ms_ = snapshot.at_ms;
   met_undated_ = false;
   const auto no_scratch = [](const storage::error& e) {
-    return unavailable("cannot keep a copy: " + e.message() + ". Set TMPDIR to another directory");
+    return unavailable(std::format("cannot keep a copy: {}. Set TMPDIR to another directory", e.message()));
   };
   auto file = options_.scratch();
   if (!file) co_return no_scratch(file.error());

@@ -6,6 +6,7 @@
 #include <boost/system/system_error.hpp>
 
 #include <algorithm>
+#include <format>
 #include <stdexcept>
 #include <utility>
 
@@ -133,9 +134,10 @@ coro::task<void> client::stop() {
 coro::task<call_result> client::call(client_body body, coro::time_point deadline, repeat r, kv::session_call as) {
   loop_.assert_here();
   if (is_too_large(body))
-    co_return call_error(request_errc::too_large, "",
-                         "too large: the request's keys and values take more than " +
-                             std::to_string(kv::widest_limits.bytes) + " bytes. It was not sent");
+    co_return call_error(
+        request_errc::too_large, "",
+        std::format("too large: the request's keys and values take more than {} bytes. It was not sent",
+                    kv::widest_limits.bytes));
   client_call* const c = &calls_.open(deadline);
   const call_scope scope(*this, *c);
   c->command = may_change(body);
@@ -226,7 +228,7 @@ client::verdict client::judge(client_call& c) const {
     if (!c.command) return {.again = true, .error = call_error(request_errc::timeout, endpoint_name_, why_lost_)};
     return {.again = !c.once,
             .error = call_error(request_errc::unknown, endpoint_name_,
-                                "the outcome is unknown: the request was on its way when " + why_lost_)};
+                                std::format("the outcome is unknown: the request was on its way when {}", why_lost_))};
   case call_end::expired:
     if (c.encoded && !c.sent)
       return {.error =

@@ -14,6 +14,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <format>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -81,7 +82,7 @@ class call_error {
              dial_failures dial = {})
       : code_(code)
       , endpoint_(std::move(endpoint))
-      , message_(endpoint_.empty() ? what : endpoint_ + ": " + what)
+      , message_(endpoint_.empty() ? what : std::format("{}: {}", endpoint_, what))
       , store_(store)
       , dial_(std::move(dial)) {}
 

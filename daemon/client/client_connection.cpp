@@ -4,6 +4,7 @@
 #include <boost/system/system_error.hpp>
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 // The client's connection: dialing, hello, reading, writing, and moving to another endpoint.
@@ -179,10 +180,12 @@ void client::repeat_hello() {
 coro::task<std::string> client::await_hello() {
   for (;;) {
     auto frame = reader_.next();
-    if (frame.has_error()) co_return "the server does not speak quorumd's client protocol: " + frame.error().what();
+    if (frame.has_error())
+      co_return std::format("the server does not speak quorumd's client protocol: {}", frame.error().what());
     if (*frame) {
       auto reply = decode_reply(**frame);
-      if (reply.has_error()) co_return "the server does not speak quorumd's client protocol: " + reply.error().what();
+      if (reply.has_error())
+        co_return std::format("the server does not speak quorumd's client protocol: {}", reply.error().what());
       const auto* done = std::get_if<kv::reply>(&reply->body);
       if (const auto* entered = done == nullptr ? nullptr : std::get_if<kv::log_in_reply>(&done->body)) {
         token_ = entered->token;
@@ -194,7 +197,7 @@ coro::task<std::string> client::await_hello() {
         if (e->store.code() == kv::errc::auth_is_off) co_return std::string();
         log_in_error_ = e->store;
         causes_.log_in_failed = true;
-        co_return "the log-in as '" + options_.user + "' failed: " + e->store.message();
+        co_return std::format("the log-in as '{}' failed: {}", options_.user, e->store.message());
       }
       if (e != nullptr) co_return note_error(reply->id, *e);
       const auto* hello = std::get_if<hello_reply>(&reply->body);
@@ -261,16 +264,16 @@ std::string client::take_bytes() {
     return up_ ? "the server closed the connection"
                : "the server closed the connection without an answer. Perhaps this is the port for members "
                  "(listen.peer). Use the one for clients (listen.client). If it expects TLS, name its CA with --cacert";
-  return "the connection broke: " + note_stream_error(n.error());
+  return std::format("the connection broke: {}", note_stream_error(n.error()));
 }
 
 std::string client::take_frames() {
   for (;;) {
     auto frame = reader_.next();
-    if (frame.has_error()) return "the server sent invalid data: " + frame.error().what();
+    if (frame.has_error()) return std::format("the server sent invalid data: {}", frame.error().what());
     if (!*frame) return {};
     auto reply = decode_reply(**frame);
-    if (reply.has_error()) return "the server sent invalid data: " + reply.error().what();
+    if (reply.has_error()) return std::format("the server sent invalid data: {}", reply.error().what());
     if (is_farewell(*reply)) {
       heard_farewell_ = true;
       return "the server is shutting down";
@@ -308,7 +311,7 @@ bool client::flush(coro::stream& s) {
     ++counters_.writes;
     if (n.has_error()) {
       if (n.error() == boost::asio::error::would_block) return false;
-      why_lost_ = "the connection broke: " + note_stream_error(n.error());
+      why_lost_ = std::format("the connection broke: {}", note_stream_error(n.error()));
       out_.clear();
       return true; // the reader ends the connection after it has read the remaining replies
     }
@@ -343,7 +346,7 @@ std::string client::note_stream_error(const boost::system::error_code& e) {
 }
 
 void client::dial_failed(const client_endpoint& at, const std::string& why) {
-  const std::string failure = at.name() + ": " + why;
+  const std::string failure = std::format("{}: {}", at.name(), why);
   // Every other member would refuse it too.
   const bool is_final = call_error::is_refused_log_in(log_in_error_) || turned_away_ != request_errc::none;
   if (is_final) causes_.of_streams.clear(); // the text names only this endpoint too
@@ -352,7 +355,7 @@ void client::dial_failed(const client_endpoint& at, const std::string& why) {
     last_causes_ = std::exchange(causes_, {});
     return;
   }
-  failures_ = is_final || failures_.empty() ? failure : failures_ + "; " + failure;
+  failures_ = is_final || failures_.empty() ? failure : std::format("{}; {}", failures_, failure);
   next_ = (next_ + 1) % options_.endpoints.size();
   if (++failed_in_round_ < options_.endpoints.size() && !is_final) return;
   last_failure_ = std::exchange(failures_, {});

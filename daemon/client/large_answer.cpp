@@ -3,6 +3,7 @@
 #include "daemon/kv/split_answer.hpp"
 
 #include <chrono>
+#include <format>
 #include <string>
 #include <utility>
 #include <variant>
@@ -88,8 +89,8 @@ coro::task<call_result> read_large_answer(coro::loop* l, client* c, const kv::co
     if (!range && t != nullptr && kv::only_reads(*t)) co_return range.error();
     if (!range)
       co_return call_error(request_errc::store, "",
-                           "the command took effect at revision " + std::to_string(done->revision.value()) +
-                               ", but its answer could not be read: " + range.error().message(),
+                           std::format("the command took effect at revision {}, but its answer could not be read: {}",
+                                       done->revision.value(), range.error().message()),
                            kv::error(kv::errc::answer_not_kept, done->revision));
     read.responses.push_back({std::move(*range)});
   }

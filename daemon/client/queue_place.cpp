@@ -2,6 +2,7 @@
 
 #include "consensus/types/hex.hpp"
 
+#include <format>
 #include <utility>
 
 namespace quorumd::client {
@@ -26,9 +27,9 @@ bool names_lease(std::string_view key) {
 } // namespace
 
 std::string without_lease(std::string_view key) {
-  return "the key " + std::string(key) +
-         " has no lease, so it never expires. A mirror, link or import may have copied it. Delete it if its owner has "
-         "stopped and no mirror still writes here";
+  return std::format("the key {} has no lease, so it never expires. A mirror, link or import may have copied it. "
+                     "Delete it if its owner has stopped and no mirror still writes here",
+                     key);
 }
 
 name_queue::name_queue(std::string_view name)

@@ -7,6 +7,7 @@
 #include <zlib.h>
 
 #include <cstdint>
+#include <format>
 #include <memory>
 #include <optional>
 #include <span>
@@ -69,8 +70,8 @@ class gzip_reader {
       state_ = ::inflate(&stream_, Z_NO_FLUSH);
       if (state_ == Z_BUF_ERROR) return bad_archive(file_, "the gzip file is cut off");
       if (state_ != Z_OK && state_ != Z_STREAM_END)
-        return bad_archive(file_, std::string("the gzip file is damaged: ") +
-                                      (stream_.msg != nullptr ? stream_.msg : ::zError(state_)));
+        return bad_archive(file_, std::format("the gzip file is damaged: {}",
+                                              stream_.msg != nullptr ? stream_.msg : ::zError(state_)));
     }
     piece.resize(piece.size() - stream_.avail_out);
     return {};
@@ -203,7 +204,7 @@ storage::result<void> unpack_snapshot(storage::file& archive, storage::file& to,
                                       const storage::snapshot_progress& progress) {
   if (const std::string program = other_compressor(archive); !program.empty())
     return storage::error(storage::error_code::not_found, archive.path(),
-                          "only gzip and zip files are read. Unpack this one with '" + program + " -d' first");
+                          std::format("only gzip and zip files are read. Unpack this one with '{} -d' first", program));
   if (begins_with(archive, gzip_magic)) {
     gzip_reader gzip(archive);
     return copy_unpacked(archive, gzip, to, progress);

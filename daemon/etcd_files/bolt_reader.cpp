@@ -3,6 +3,7 @@
 #include "daemon/etcd_files/bolt_format.hpp"
 
 #include <bit>
+#include <format>
 
 namespace quorumd::etcd_files {
 namespace {
@@ -19,7 +20,8 @@ bool is_bolt(storage::file& f) {
 }
 
 storage::error bolt_reader::damaged(std::uint64_t at, const std::string& what) const {
-  return storage::error(storage::error_code::corrupt, file_->path(), what + ". Use another snapshot").at(at);
+  return storage::error(storage::error_code::corrupt, file_->path(), std::format("{}. Use another snapshot", what))
+      .at(at);
 }
 
 storage::result<bolt_reader> bolt_reader::open(storage::file& f) {
@@ -30,7 +32,7 @@ storage::result<bolt_reader> bolt_reader::open(storage::file& f) {
   const auto size = f.size();
   if (!size) return size.error();
   if (r.pages_ > *size / r.page_bytes_)
-    return r.damaged(*size, "the file is cut off: etcd's database has " + std::to_string(r.bytes()) + " bytes");
+    return r.damaged(*size, std::format("the file is cut off: etcd's database has {} bytes", r.bytes()));
   return r;
 }
 
@@ -41,9 +43,9 @@ storage::result<void> bolt_reader::take_meta(std::uint64_t at) {
       number_at<std::uint64_t>(meta, meta_summed_bytes) != meta_checksum(meta))
     return damaged(at, "a meta page of etcd's database is damaged");
   if (const auto version = number_at<std::uint32_t>(meta, 4); version != bolt_version)
-    return storage::error(storage::error_code::version, file_->path(),
-                          "etcd's database has format " + std::to_string(version) +
-                              ", and this quorumd reads format 2. Use 'quorumd mirror'");
+    return storage::error(
+        storage::error_code::version, file_->path(),
+        std::format("etcd's database has format {}, and this quorumd reads format 2. Use 'quorumd mirror'", version));
   const auto transaction = number_at<std::uint64_t>(meta, 48);
   if (transaction < transaction_) return {};
   transaction_ = transaction;
@@ -75,7 +77,7 @@ storage::result<void> bolt_reader::walk_bucket(const pair& bucket, const visitor
 
 storage::result<void> bolt_reader::walk_page(std::uint64_t id, unsigned depth, tree& t) {
   if (id >= pages_ || depth > tree_depth_max)
-    return damaged(0, "the tree has an invalid reference to page " + std::to_string(id));
+    return damaged(0, std::format("the tree has an invalid reference to page {}", id));
   const std::uint64_t at = id * page_bytes_;
   std::string node(page_bytes_, '\0');
   if (auto read = storage::read_exactly(*file_, at, room_in(node)); !read) return read;

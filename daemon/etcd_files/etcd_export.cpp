@@ -7,6 +7,7 @@
 #include "stored.pb.h"
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <utility>
 
@@ -195,10 +196,10 @@ storage::result<std::unique_ptr<etcd_export>> etcd_export::begin(storage::snapsh
   const auto room = files.free_bytes(directory);
   if (!room) return room.error();
   if (*room < needed_bytes)
-    return storage::error(storage::error_code::no_space, directory,
-                          "a snapshot in etcd's format needs " + std::to_string(needed_bytes) +
-                              " free bytes here. Free some space, or " +
-                              (of ? "let an administrator save the whole cluster" : "use 'quorumd snapshot save'"));
+    return storage::error(
+        storage::error_code::no_space, directory,
+        std::format("a snapshot in etcd's format needs {} free bytes here. Free some space, or {}", needed_bytes,
+                    of ? "let an administrator save the whole cluster" : "use 'quorumd snapshot save'"));
   auto scratch = files.open(scratch_path, storage::file_system::mode::truncate);
   if (!scratch) return scratch.error();
   if (auto nameless = files.remove(scratch_path); !nameless) return nameless.error();

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <format>
 #include <map>
 #include <set>
 #include <tuple>
@@ -21,7 +22,7 @@ namespace quorumd::etcd_files {
 namespace {
 
 storage::error unusable(const storage::file& f, const std::string& why) {
-  return {storage::error_code::corrupt, f.path(), why + ". Use another snapshot, or 'quorumd mirror'"};
+  return {storage::error_code::corrupt, f.path(), std::format("{}. Use another snapshot, or 'quorumd mirror'", why)};
 }
 
 /// Returns whether the file has a digest.
@@ -126,7 +127,7 @@ class importer {
                             "a later etcd than 3.7 wrote this snapshot. Use a later quorumd, or 'quorumd mirror'");
     if (understand(p)) return {};
     return unusable(file_,
-                    "a record in etcd's bucket '" + std::string(p.bucket) + "' is invalid, or beyond quorumd's limits")
+                    std::format("a record in etcd's bucket '{}' is invalid, or beyond quorumd's limits", p.bucket))
         .at(p.value_at);
   }
 
@@ -260,7 +261,7 @@ class importer {
                             .lease = newest && !leases_.contains(lease) ? lease_id()
                                                                         : lease}; // etcd keeps such a key for ever
     if (builder.add(r)) return {};
-    return unusable(file_, "the change at revision " + std::to_string(v.main) + " does not fit the history of its key")
+    return unusable(file_, std::format("the change at revision {} does not fit the history of its key", v.main))
         .at(v.at);
   }
 

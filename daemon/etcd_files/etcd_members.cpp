@@ -7,6 +7,7 @@
 #include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -29,7 +30,7 @@ std::optional<stored::MemberIds> ids_at(storage::file_system& files, const std::
                                         const etcd_log::snapshot& s) {
   stored::MemberIds ids;
   if (s.index == 0 || (s.member_ids && ids.ParseFromString(*s.member_ids))) return ids;
-  const std::string path = storage::join(folder, hex64(s.term) + '-' + hex64(s.index) + ".snap");
+  const std::string path = storage::join(folder, std::format("{}-{}.snap", hex64(s.term), hex64(s.index)));
   const auto bytes = storage::read_small_file(files, path, snap_file_bytes_max);
   stored::SnapFile file;
   if (!bytes || !file.ParseFromArray(bytes->data(), static_cast<int>(bytes->size()))) return std::nullopt;

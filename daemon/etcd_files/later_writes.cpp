@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <compare>
+#include <format>
 #include <memory>
 #include <set>
 #include <utility>
@@ -154,8 +155,7 @@ std::uint64_t later_writes::after() const {
 storage::result<std::string> later_writes::find_in_database() const {
   const database_outline &own = own_.outline, &copy = copy_.outline;
   if (own.revision > copy.revision)
-    return "later writes (revision " + std::to_string(own.revision) + " instead of " + std::to_string(copy.revision) +
-           ")";
+    return std::format("later writes (revision {} instead of {})", own.revision, copy.revision);
   const bool accounts_differ = own.accounts_crc != copy.accounts_crc || (own.auth_enabled && !copy.auth_enabled);
   if (own.auth_revision > copy.auth_revision || (own.auth_revision == copy.auth_revision && accounts_differ))
     return std::string("later changes of users or roles");

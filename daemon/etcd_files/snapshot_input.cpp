@@ -3,12 +3,14 @@
 #include "consensus/storage/backup_file.hpp"
 #include "daemon/etcd_files/archives.hpp"
 
+#include <format>
+
 namespace quorumd::etcd_files {
 
 storage::result<std::unique_ptr<storage::file>> scratch_file(storage::file_system& files,
                                                              const std::string& directory) {
   for (std::uint64_t n = 0;; ++n) {
-    const std::string path = storage::join(directory, "quorumd-scratch-" + std::to_string(n));
+    const std::string path = storage::join(directory, std::format("quorumd-scratch-{}", n));
     auto file = files.open(path, storage::file_system::mode::create);
     if (!file && file.error().code == storage::error_code::exists) continue;
     if (!file) return file;

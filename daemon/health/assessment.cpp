@@ -7,6 +7,7 @@
 #include "daemon/health/route_notes.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::health {
@@ -16,7 +17,7 @@ condition loading_member(const client::status_row& r) {
   return {.code = name_of(code::loading_snapshot),
           .how = r.learner ? severity::note : severity::threatens,
           .member = r.name,
-          .title = phrases::escaped_text(r.name) + " loads a snapshot",
+          .title = std::format("{} loads a snapshot", phrases::escaped_text(r.name)),
           .text = "Its reads wait until it has loaded all keys.",
           .advice = "Let it finish before you stop another member."};
 }
@@ -76,16 +77,18 @@ std::string verdict_of(status_rows rows, std::string_view asked) {
   std::erase_if(all, [](const condition& c) { return c.how == severity::note; });
   const client::hotstuff_report* const hotstuff = hotstuff_in(rows);
   const std::string survives = hotstuff != nullptr ? survival_of(*hotstuff) : survival_of(rows);
-  if (all.empty()) return "healthy: the cluster " + survives;
+  if (all.empty()) return std::format("healthy: the cluster {}", survives);
   const condition& worst = all.front();
   if (worst.how == severity::stops)
-    return "unavailable: " + worst.title + ". " + worst.text + (worst.advice.empty() ? "" : " " + worst.advice);
-  const std::string others = all.size() == 1 ? "" : ", and " + phrases::counted(all.size() - 1, "further problem");
+    return std::format("unavailable: {}. {}{}", worst.title, worst.text,
+                       worst.advice.empty() ? "" : " " + worst.advice);
+  const std::string others =
+      all.size() == 1 ? "" : std::format(", and {}", phrases::counted(all.size() - 1, "further problem"));
   // For these, only the text names the cause and the remedy.
   const bool text_has_remedy = worst.advice.empty() || is(worst, code::change_waits) ||
                                is(worst, code::member_refused) || is(worst, code::memory_full);
-  return "degraded: " + worst.title + others + ". " + (text_has_remedy ? worst.text : worst.advice) +
-         " The cluster now " + survives;
+  return std::format("degraded: {}{}. {} The cluster now {}", worst.title, others,
+                     text_has_remedy ? worst.text : worst.advice, survives);
 }
 
 std::string line_of(const condition& c) {

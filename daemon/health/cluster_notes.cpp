@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <format>
 #include <optional>
 
 namespace quorumd::health {
@@ -35,10 +36,11 @@ std::optional<condition> mixed_versions(status_rows rows) {
   std::vector<std::string> names;
   for (const client::status_row& r : rows)
     if (r.error.empty() && r.speaks == least) names.push_back(escaped_text(r.name));
-  return condition{.code = name_of(code::mixed_versions),
-                   .title = "Members run different versions",
-                   .text = absl::StrJoin(names, ", ") + (names.size() == 1 ? " runs" : " run") + " an older version.",
-                   .advice = "Upgrade to use newer features."};
+  return condition{
+      .code = name_of(code::mixed_versions),
+      .title = "Members run different versions",
+      .text = std::format("{}{} an older version.", absl::StrJoin(names, ", "), names.size() == 1 ? " runs" : " run"),
+      .advice = "Upgrade to use newer features."};
 }
 
 std::optional<condition> nearly_full(status_rows rows) {
@@ -47,19 +49,19 @@ std::optional<condition> nearly_full(status_rows rows) {
   for (const client::status_row& r : rows) {
     if (!is_nearly_full(r, rows)) continue;
     quota = quota_of(r);
-    members.push_back(escaped_text(r.name) + " uses " + std::to_string(r.store_bytes * 100 / quota) + " % of it");
+    members.push_back(std::format("{} uses {} % of it", escaped_text(r.name), r.store_bytes * 100 / quota));
   }
   if (members.empty()) return {};
   condition c{.code = name_of(code::quota_nearly_used), .title = "The quota is nearly used"};
-  const std::string is_used = config::format_size(quota) + " is nearly used";
+  const std::string is_used = std::format("{} is nearly used", config::format_size(quota));
   if (hotstuff_in(rows) != nullptr) {
-    c.text = "the charter's quota of " + is_used;
+    c.text = std::format("the charter's quota of {}", is_used);
     c.advice = "Delete keys, or approve a charter with a larger quota.";
   } else if (in_keyspace(rows)) {
-    c.text = "the keyspace's quota of " + is_used + ": " + absl::StrJoin(members, ", ");
-    c.advice = std::string("Delete keys, or have it raised with '") + quota_command(rows.front()) + "'.";
+    c.text = std::format("the keyspace's quota of {}: {}", is_used, absl::StrJoin(members, ", "));
+    c.advice = std::format("Delete keys, or have it raised with '{}'.", quota_command(rows.front()));
   } else {
-    c.text = "storage.quota_bytes=" + is_used + ": " + absl::StrJoin(members, ", ");
+    c.text = std::format("storage.quota_bytes={}: {}", is_used, absl::StrJoin(members, ", "));
     c.advice = "Delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'.";
   }
   c.text += ". Above it, puts are refused.";
@@ -72,9 +74,8 @@ std::optional<condition> scarce_memory(status_rows rows) {
     if (r.memory_bytes == 0 || r.witness || !r.memory_alarm.empty()) continue;
     const std::uint64_t capacity = capacity_of(r.memory_bytes);
     if (r.stores_bytes < kv::nearly_used_from(capacity)) continue;
-    members.push_back(escaped_text(r.name) + " holds " + std::to_string(r.stores_bytes >> 20) + " MiB of the " +
-                      std::to_string(capacity >> 20) + " MiB that its memory limit of " +
-                      std::to_string(r.memory_bytes >> 20) + " MiB allows.");
+    members.push_back(std::format("{} holds {} MiB of the {} MiB that its memory limit of {} MiB allows.",
+                                  escaped_text(r.name), r.stores_bytes >> 20, capacity >> 20, r.memory_bytes >> 20));
   }
   if (members.empty()) return {};
   return condition{.code = name_of(code::memory_nearly_used),
@@ -87,12 +88,12 @@ std::optional<condition> expiring_certificates(status_rows rows) {
   std::vector<std::string> members;
   for (const client::status_row& r : rows)
     if (r.certificate_days >= 0 && r.certificate_days < certificate_warning_days)
-      members.push_back(escaped_text(r.name) + " has " +
-                        phrases::counted(static_cast<std::uint64_t>(r.certificate_days), "day") + " left");
+      members.push_back(std::format("{} has {} left", escaped_text(r.name),
+                                    phrases::counted(static_cast<std::uint64_t>(r.certificate_days), "day")));
   if (members.empty()) return {};
   return condition{.code = name_of(code::certificate_expires),
                    .title = "Certificates expire soon",
-                   .text = "certificates expire: " + absl::StrJoin(members, ", ") + ".",
+                   .text = std::format("certificates expire: {}.", absl::StrJoin(members, ", ")),
                    .advice = "Run 'quorumd cert renew NAME' where ca.key is, and copy the file to the member. If the "
                              "member's log names a CA, renew that CA."};
 }
@@ -102,7 +103,7 @@ std::optional<condition> raised_timeouts(status_rows rows) {
   for (const client::status_row& r : rows) {
     if (!r.timing || r.timing->patience <= r.timing->configured) continue;
     if (r.timing->reason != client::patience_reason::calm && r.timing->reason != client::patience_reason::idle)
-      members.push_back(escaped_text(r.name) + " has " + patience_text(*r.timing) + ".");
+      members.push_back(std::format("{} has {}.", escaped_text(r.name), patience_text(*r.timing)));
   }
   if (members.empty()) return {};
   return condition{.code = name_of(code::election_timeout_raised),
@@ -115,13 +116,13 @@ std::optional<condition> skewed_clocks(status_rows rows) {
   std::vector<std::string> members;
   for (const client::status_row& r : rows)
     if (const absl::Duration skew = absl::Milliseconds(std::abs(r.clock_skew_ms)); skew >= absl::Seconds(1))
-      members.push_back(r.name + " is " +
-                        absl::FormatDuration(absl::Trunc(skew + absl::Milliseconds(500), absl::Seconds(1))) +
-                        (r.clock_skew_ms > 0 ? " ahead" : " behind"));
+      members.push_back(std::format("{} is {}{}", r.name,
+                                    absl::FormatDuration(absl::Trunc(skew + absl::Milliseconds(500), absl::Seconds(1))),
+                                    r.clock_skew_ms > 0 ? " ahead" : " behind"));
   if (members.empty()) return {};
   return condition{.code = name_of(code::clock_skew),
                    .title = "Clocks differ",
-                   .text = "clocks differ from the members' median: " + phrases::listed(members) + ".",
+                   .text = std::format("clocks differ from the members' median: {}.", phrases::listed(members)),
                    .advice = "Check the time synchronization (NTP)."};
 }
 
@@ -138,7 +139,7 @@ std::optional<condition> old_archive(status_rows rows) {
 } // namespace
 
 std::string archive_end::text() const {
-  return "the archive is " + phrases::time_since(at_ms, now_ms) + " old: it ends at " + coro::utc_text(at_ms);
+  return std::format("the archive is {} old: it ends at {}", phrases::time_since(at_ms, now_ms), coro::utc_text(at_ms));
 }
 
 std::optional<archive_end> archive_end_of(status_rows rows) {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 namespace quorumd::health {
 namespace {
@@ -55,7 +56,8 @@ condition voter_condition(const client::hotstuff_report& h, const client::seat_r
   return {.code = name_of(words.id),
           .how = client::is_fault(state) ? severity::threatens : severity::note,
           .member = s.name,
-          .title = escaped_text(s.name + " " + words.title + (other != h.seats.end() ? " " + other->name : "")),
+          .title = escaped_text(
+              std::format("{} {}{}", s.name, words.title, other != h.seats.end() ? " " + other->name : "")),
           .text = stays_mute ? "It does not vote until a quorum needs it." : words.text,
           .advice = stays_mute ? "With 'level: 10' in the charter, it would return by itself." : words.advice};
 }
@@ -64,7 +66,7 @@ condition awaited_seat(const client::seat_row& s) {
   return {.code = name_of(code::member_awaited),
           .how = severity::note,
           .member = s.name,
-          .title = "Large writes wait for " + escaped_text(s.name),
+          .title = std::format("Large writes wait for {}", escaped_text(s.name)),
           .text = "It receives them later than the others. It leads, or a quorum needs it.",
           .advice = "Ask its organisation to check its bandwidth, and repair the members that do not vote."};
 }
@@ -76,10 +78,11 @@ condition missing_next_quorum(const client::hotstuff_report& h) {
   return {.code = name_of(code::next_quorum_missing),
           .how = severity::threatens,
           .title = "The next weights have no quorum",
-          .text = "Members that cannot vote will hold " + std::to_string(h.next_faulty()) + " of " +
-                  std::to_string(h.next_total) + (names.empty() ? "" : ": " + phrases::listed(names)) +
-                  (h.level < pledge_level ? ". All writes can stop when these weights take effect."
-                                          : ". The current weights stay until a quorum of the next ones can vote."),
+          .text = std::format("Members that cannot vote will hold {} of {}{}{}", h.next_faulty(), h.next_total,
+                              names.empty() ? "" : ": " + phrases::listed(names),
+                              h.level < pledge_level
+                                  ? ". All writes can stop when these weights take effect."
+                                  : ". The current weights stay until a quorum of the next ones can vote."),
           .advice = h.level < pledge_level ? "Repair those members now, and approve a charter with 'level: 10'."
                                            : "Repair those members, or approve a charter without them."};
 }
@@ -90,13 +93,13 @@ condition absent_seat(const client::seat_row& s, status_rows rows) {
     return {.code = name_of(code::member_refused),
             .how = severity::threatens,
             .member = s.name,
-            .title = escaped_text(s.name) + " is unreachable",
-            .text = "It is " + escaped_text(row->error) + ".",
+            .title = std::format("{} is unreachable", escaped_text(s.name)),
+            .text = std::format("It is {}.", escaped_text(row->error)),
             .advice = "Ask its organisation to compare the charter and the version."};
   return {.code = name_of(code::member_unreachable),
           .how = severity::threatens,
           .member = s.name,
-          .title = escaped_text(s.name) + " is unreachable",
+          .title = std::format("{} is unreachable", escaped_text(s.name)),
           .text = "This member has no stream to it.",
           .advice = "Ask its organisation. If its data is lost, approve a charter with a new key for it."};
 }
@@ -105,7 +108,7 @@ condition stalled_writes(const client::hotstuff_report& h) {
   return {.code = name_of(code::writes_stalled),
           .how = severity::stops,
           .title = "Writes do not commit",
-          .text = "This member's writes have waited for " + std::to_string(h.stalled_ms / 1000) + " s.",
+          .text = std::format("This member's writes have waited for {} s.", h.stalled_ms / 1000),
           .advice =
               h.faulty() != 0
                   ? "Repair the faulty members."
@@ -120,7 +123,7 @@ void add_row_conditions(std::vector<condition>& all, const client::status_row& r
     all.push_back({.code = name_of(code::corrupt),
                    .how = severity::threatens,
                    .member = r.name,
-                   .title = name + " is corrupt",
+                   .title = std::format("{} is corrupt", name),
                    .text = source + escaped_text(r.corrupt) + ".",
                    .advice = "Replace it: it draws a new key in an empty data directory, and a quorum approves a "
                              "charter with that key.",
@@ -129,14 +132,14 @@ void add_row_conditions(std::vector<condition>& all, const client::status_row& r
     all.push_back({.code = name_of(code::memory_full),
                    .how = r.hotstuff ? severity::stops : severity::threatens,
                    .member = r.name,
-                   .title = name + " has no memory left",
-                   .text = source + "It refuses puts: " + escaped_text(r.memory_alarm) + ".",
+                   .title = std::format("{} has no memory left", name),
+                   .text = std::format("{}It refuses puts: {}.", source, escaped_text(r.memory_alarm)),
                    .advice = "Delete keys, or raise its memory limit."});
   else if (const auto why = no_space(r); why && (r.hotstuff || !r.accepting))
     all.push_back({.code = name_of(r.accepting ? code::quota_reached : code::disk_full),
                    .how = r.hotstuff ? severity::stops : severity::threatens,
                    .member = r.name,
-                   .title = name + " has no space",
+                   .title = std::format("{} has no space", name),
                    .text = source + (r.accepting ? "The store has reached the charter's quota." : "Its disk is full."),
                    .advice = !r.accepting               ? "Free disk space."
                              : r.hotstuff->counts_usage ? "Delete keys, or approve a charter with a larger quota."
@@ -150,8 +153,8 @@ void add_quota_conditions(std::vector<condition>& all, const client::hotstuff_re
       all.push_back({.code = name_of(code::quota_nearly_used),
                      .how = severity::note,
                      .member = s.name,
-                     .title = escaped_text(s.name) + " has used most of its quota",
-                     .text = "It uses " + usage_of(s) + ". Its puts above that are refused.",
+                     .title = std::format("{} has used most of its quota", escaped_text(s.name)),
+                     .text = std::format("It uses {}. Its puts above that are refused.", usage_of(s)),
                      .advice = "Delete keys that it has written, or approve a charter with a larger quota."});
 }
 
@@ -159,18 +162,17 @@ void add_quota_conditions(std::vector<condition>& all, const client::hotstuff_re
 
 std::string usage_of(const client::seat_row& s) {
   return size_text(static_cast<double>(s.used_bytes)) +
-         (s.quota_bytes == 0 ? "" : " of " + config::format_size(s.quota_bytes));
+         (s.quota_bytes == 0 ? "" : std::format(" of {}", config::format_size(s.quota_bytes)));
 }
 
 std::string survival_of(const client::hotstuff_report& h) {
   if (h.stalled_ms != 0 || h.faulty() >= h.tolerated()) return "survives no further faulty weight";
   const std::uint64_t spare = h.tolerated() - h.faulty();
-  const std::string now = std::string("survives a ") + (h.faulty() == 0 ? "" : "further ") + "faulty weight of " +
-                          std::to_string(spare) + " in " + std::to_string(h.total());
+  const std::string now =
+      std::format("survives a {}faulty weight of {} in {}", h.faulty() == 0 ? "" : "further ", spare, h.total());
   const std::uint64_t next_spare = h.next_tolerated() - std::min(h.next_faulty(), h.next_tolerated());
   if (h.next_total == 0 || (next_spare == spare && h.next_total == h.total())) return now;
-  return now + ", and of " + std::to_string(next_spare) + " in " + std::to_string(h.next_total) +
-         " with the next weights";
+  return std::format("{}, and of {} in {} with the next weights", now, next_spare, h.next_total);
 }
 
 std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, status_rows rows) {
@@ -195,14 +197,14 @@ std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, sta
                    .title = is_outside        ? "This member serves no clients"
                             : h.is_time_ahead ? "Leases do not expire"
                                               : "A change waits",
-                   .text = "Reason: " + escaped_text(h.waits) + ".",
+                   .text = std::format("Reason: {}.", escaped_text(h.waits)),
                    .advice = "If this lasts, see docs/operating/hotstuff-recovery.md."});
   if (3 * reached <= 2 * h.total())
     all.push_back({.code = name_of(code::no_quorum),
                    .how = stops,
                    .title = "No quorum",
-                   .text = "This member reaches a weight of " + std::to_string(reached) + " in " +
-                           std::to_string(h.total()) + ", and needs more than two thirds.",
+                   .text = std::format("This member reaches a weight of {} in {}, and needs more than two thirds.",
+                                       reached, h.total()),
                    .advice = "Ask the other organisations to start their members, or repair the network. The log says "
                              "why a stream is refused.",
                    .commands = {"journalctl -u quorumd -n 50"}});
@@ -217,8 +219,8 @@ std::vector<condition> hotstuff_conditions(const client::hotstuff_report& h, sta
       all.push_back({.code = name_of(code::invalid_messages),
                      .how = note,
                      .member = s.name,
-                     .title = escaped_text(s.name) + " has sent invalid messages",
-                     .text = "This member has closed its stream " + counted(s.refused, "time") + ".",
+                     .title = std::format("{} has sent invalid messages", escaped_text(s.name)),
+                     .text = std::format("This member has closed its stream {}.", counted(s.refused, "time")),
                      .advice = "Show its organisation the reasons in this member's log."});
   }
   for (const client::status_row& r : rows)
@@ -231,7 +233,7 @@ condition double_vote(const client::seat_row& s) {
   return {.code = name_of(code::double_vote),
           .how = severity::threatens,
           .member = s.name,
-          .title = escaped_text(s.name) + " has voted twice",
+          .title = std::format("{} has voted twice", escaped_text(s.name)),
           .text = "Its key is misused, or two daemons share it.",
           .advice = "Show the evidence to the other organisations, and approve a charter without that key.",
           .commands = {"quorumd charter evidence", "quorumd charter next"}};

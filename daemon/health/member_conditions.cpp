@@ -4,6 +4,7 @@
 #include "daemon/health/rows.hpp"
 
 #include <cctype>
+#include <format>
 
 namespace quorumd::health {
 namespace {
@@ -15,7 +16,7 @@ condition split_cluster(const client::status_row& r) {
   return {.code = name_of(code::split),
           .how = severity::stops,
           .title = "Two clusters",
-          .text = "Clients may get different answers, because " + r.split + ".",
+          .text = std::format("Clients may get different answers, because {}.", r.split),
           .advice = "Stop the clients, and save a snapshot of each side before you change the members.",
           .commands = {"quorumd snapshot save --stale FILE"}};
 }
@@ -26,37 +27,37 @@ void add_damage(std::vector<condition>& all, const client::status_row& r) {
     all.push_back({.code = name_of(code::log_end_lost),
                    .how = severity::threatens,
                    .member = r.name,
-                   .title = name + " has lost the end of its log",
+                   .title = std::format("{} has lost the end of its log", name),
                    .text = "It may lack writes that it has acknowledged, and gets them again from the leader.",
                    .advice = "Let it catch up before you stop another member, and check its disk."});
   if (r.diverged && !r.witness)
     all.push_back({.code = name_of(code::diverged),
                    .how = severity::threatens,
                    .member = r.name,
-                   .title = "Only " + name + " may have writes that the cluster has lost",
+                   .title = std::format("Only {} may have writes that the cluster has lost", name),
                    .text = "The leader lacks writes that it knows as committed. It keeps its files and serves nothing.",
                    .advice = "Keep its data directory. Run 'quorumd recover' there to go back to its history, or "
                              "replace it to give those writes up (docs/operating/troubleshooting.md).",
                    .commands = {"quorumd help recover"}});
   else if (const std::string why = corruption_of(r); !why.empty())
-    all.push_back(
-        {.code = name_of(code::corrupt),
-         .how = severity::threatens,
-         .member = r.name,
-         .title = name + " is corrupt",
-         .text = r.corrupt.empty() ? "It serves only the other groups: " + why + "." : why + ". It serves nothing.",
-         .advice = "Stop it. Keep its data directory to find the cause, and replace it with an empty one.",
-         .commands = {"quorumd member replace " + shell_word(r.name)}});
+    all.push_back({.code = name_of(code::corrupt),
+                   .how = severity::threatens,
+                   .member = r.name,
+                   .title = std::format("{} is corrupt", name),
+                   .text = r.corrupt.empty() ? std::format("It serves only the other groups: {}.", why)
+                                             : std::format("{}. It serves nothing.", why),
+                   .advice = "Stop it. Keep its data directory to find the cause, and replace it with an empty one.",
+                   .commands = {std::format("quorumd member replace {}", shell_word(r.name))}});
 }
 
 condition expired_certificate(const client::status_row& r) {
   return {.code = name_of(code::certificate_expired),
           .how = severity::threatens,
           .member = r.name,
-          .title = "The certificate of " + escaped_text(r.name) + " expires within a day, or has expired",
+          .title = std::format("The certificate of {} expires within a day, or has expired", escaped_text(r.name)),
           .text = "Then neither clients nor members can connect to it.",
           .advice = "Renew it with 'quorumd cert renew'. If the member's log names a CA, renew that CA.",
-          .commands = {"quorumd cert renew " + shell_word(r.name) + " --dir CA_FOLDER"}};
+          .commands = {std::format("quorumd cert renew {} --dir CA_FOLDER", shell_word(r.name))}};
 }
 
 void add_space(std::vector<condition>& all, const client::status_row& r) {
@@ -76,7 +77,7 @@ void add_space(std::vector<condition>& all, const client::status_row& r) {
   all.push_back({.code = name_of(quota ? code::quota_reached : code::disk_full),
                  .how = stops ? severity::stops : severity::threatens,
                  .member = r.name,
-                 .title = escaped_text(r.name) + " has no space",
+                 .title = std::format("{} has no space", escaped_text(r.name)),
                  .text = static_cast<char>(std::toupper(why->front())) + why->substr(1) + ".",
                  .advice = quota ? "'quorumd du' shows what takes the space."
                                  : "Free space on its volume, but never in the data directory.",
@@ -87,15 +88,15 @@ void add_unready_group(std::vector<condition>& all, const client::status_row& r)
   if (!corruption_of(r).empty()) return;
   for (std::size_t i = 0; i != r.further.size(); ++i) {
     if (r.further[i].ready) continue;
-    const std::string group = "group " + std::to_string(i + 2);
-    return all.push_back(
-        {.code = name_of(code::group_lagging),
-         .how = severity::threatens,
-         .member = r.name,
-         .title = escaped_text(r.name) + " lags in a group",
-         .text = r.further[i].leader ? "It is catching up with " + group + "." : "For it, " + group + " has no leader.",
-         .advice = "Wait until it has caught up before you stop another member.",
-         .commands = {"quorumd status --output json"}});
+    const std::string group = std::format("group {}", i + 2);
+    return all.push_back({.code = name_of(code::group_lagging),
+                          .how = severity::threatens,
+                          .member = r.name,
+                          .title = std::format("{} lags in a group", escaped_text(r.name)),
+                          .text = r.further[i].leader ? std::format("It is catching up with {}.", group)
+                                                      : std::format("For it, {} has no leader.", group),
+                          .advice = "Wait until it has caught up before you stop another member.",
+                          .commands = {"quorumd status --output json"}});
   }
 }
 
@@ -117,7 +118,7 @@ condition failing_disk(const std::string& member, std::string text) {
   return {.code = name_of(code::disk_failing),
           .how = severity::threatens,
           .member = member,
-          .title = "The disk of " + escaped_text(member) + " fails",
+          .title = std::format("The disk of {} fails", escaped_text(member)),
           .text = std::move(text),
           .advice = "Repair the volume or replace the member before you stop another one.",
           .commands = {"journalctl -k -n 50"}};

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <format>
 
 namespace quorumd::health {
 namespace {
@@ -28,7 +29,7 @@ struct quorum {
     return sound <= needed() || with_data == 0 || has_sole_copy ? 0 : std::min(sound - needed(), with_data - 1);
   }
   [[nodiscard]] std::string text() const {
-    return std::to_string(answer) + " of " + counted(voters, "voter") + (answer == 1 ? " answers" : " answer");
+    return std::format("{} of {}{}", answer, counted(voters, "voter"), answer == 1 ? " answers" : " answer");
   }
 };
 
@@ -65,19 +66,18 @@ quorum quorum_of(status_rows rows) {
 
 condition no_leader(status_rows rows, const quorum& q) {
   condition t{.code = name_of(code::no_leader), .how = severity::stops, .title = "No leader"};
-  t.text =
-      "Writes and linearizable reads wait. " + q.text() + ", and a leader needs " + std::to_string(q.needed()) + ".";
+  t.text = std::format("Writes and linearizable reads wait. {}, and a leader needs {}.", q.text(), q.needed());
   // A witness votes only for a member that has all its entries. Its commit index may be lower than its log's end.
   const auto is_away = [](const client::status_row& r) { return !r.learner && !r.witness && !r.error.empty(); };
   const auto is_witness = [](const client::status_row& r) { return r.witness && r.error.empty(); };
   const auto damaged = std::ranges::find_if(rows, &client::status_row::lacks_entries);
   if (!q.lost() && damaged != rows.end()) {
     const bool all_run = q.answer == q.voters;
-    t.advice = escaped_text(damaged->name) +
-               " has lost the end of its log, and votes only if it is sure that the "
-               "candidate has those writes. " +
-               (all_run ? "If this lasts, stop all members, and recover from the one with the newest log."
-                        : "Start all members.");
+    t.advice = std::format(
+        "{} has lost the end of its log, and votes only if it is sure that the candidate has those writes. {}",
+        escaped_text(damaged->name),
+        all_run ? "If this lasts, stop all members, and recover from the one with the newest log."
+                : "Start all members.");
     t.commands = {all_run ? "quorumd help recover" : "systemctl start quorumd"};
   } else if (!q.lost() && q.with_data < q.needed() && std::ranges::any_of(rows, is_away) &&
              std::ranges::any_of(rows, is_witness)) {
@@ -98,13 +98,13 @@ condition no_leader(status_rows rows, const quorum& q) {
     t.commands = {"journalctl -u quorumd -n 50"};
   }
   if (std::ranges::count(rows, 0, &client::status_row::certificate_days) != 0)
-    t.advice = "If a certificate has expired, renew it with 'quorumd cert renew'. Otherwise: " + t.advice;
+    t.advice = std::format("If a certificate has expired, renew it with 'quorumd cert renew'. Otherwise: {}", t.advice);
   return t;
 }
 
 condition silent_member(const client::status_row& r, const quorum& q) {
   condition t{.code = name_of(code::member_unreachable), .how = severity::threatens, .member = r.name};
-  t.title = escaped_text(r.name) + " does not answer";
+  t.title = std::format("{} does not answer", escaped_text(r.name));
   t.text = r.error + ".";
   if (!r.learner && !q.stalls)
     t.text += q.answer == q.needed() ? " The cluster serves, and survives no further failure." : " The cluster serves.";
@@ -114,7 +114,7 @@ condition silent_member(const client::status_row& r, const quorum& q) {
     return t;
   }
   t.advice = "Start the member. If its machine or data is lost, replace it.";
-  t.commands = {"systemctl start quorumd", "quorumd member replace " + shell_word(r.name + "=HOST:PORT")};
+  t.commands = {"systemctl start quorumd", std::format("quorumd member replace {}", shell_word(r.name + "=HOST:PORT"))};
   return t;
 }
 
@@ -122,8 +122,8 @@ condition refused_member(const client::status_row& r) {
   return {.code = name_of(code::member_refused),
           .how = severity::threatens,
           .member = r.name,
-          .title = escaped_text(r.name) + " runs, but is refused",
-          .text = "It is " + r.error + ".",
+          .title = std::format("{} runs, but is refused", escaped_text(r.name)),
+          .text = std::format("It is {}.", r.error),
           .advice = "Its row and its log say why. Keep its data directory.",
           .commands = {"journalctl -u quorumd -n 50"}};
 }
@@ -134,8 +134,8 @@ void add_backlogs(std::vector<condition>& all, status_rows rows, const quorum& q
       all.push_back({.code = name_of(code::slow_disk),
                      .how = q.stalls && !r.learner ? severity::stops : severity::threatens,
                      .member = r.name,
-                     .title = "The disk of " + escaped_text(r.name) + " does not keep up",
-                     .text = "Its writes wait for " + std::to_string(r.log_backlog_s) + " s.",
+                     .title = std::format("The disk of {} does not keep up", escaped_text(r.name)),
+                     .text = std::format("Its writes wait for {} s.", r.log_backlog_s),
                      .advice = "Repair or relieve that disk before you stop another member.",
                      .commands = {"iostat -x 1"}});
 }
@@ -147,13 +147,13 @@ void add_lag(std::vector<condition>& all, const client::status_row& r, status_ro
   condition t{.code = name_of(code::lagging),
               .how = r.learner ? severity::note : severity::threatens,
               .member = r.name,
-              .title = escaped_text(r.name) + " lags",
+              .title = std::format("{} lags", escaped_text(r.name)),
               .text = "It lacks writes that committed seconds ago.",
               .advice = "Let it catch up before you stop another member. If this lasts, check its disk and network.",
               .commands = {"quorumd latency"}};
   if (stops_writes) {
     t.how = severity::stops;
-    t.text = "Writes wait until it has caught up. " + q.text() + ".";
+    t.text = std::format("Writes wait until it has caught up. {}.", q.text());
     t.advice = !r.accepting          ? "Free space on its volume, or start the members that are down."
                : q.answer < q.voters ? "Start the members that are down, or repair the network."
                                      : "Check the members' links to the leader, and their disks.";
@@ -166,20 +166,21 @@ void add_lag(std::vector<condition>& all, const client::status_row& r, status_ro
 void add_replication(std::vector<condition>& all, status_rows rows, const quorum& q) {
   for (const client::status_row& r : rows)
     if (const client::status_row* const other = partitioned_from(r, rows))
-      all.push_back({.code = name_of(code::partition),
-                     .how = severity::threatens,
-                     .member = r.name,
-                     .title = escaped_text(other->name) + " and " + escaped_text(r.name) + " cannot reach each other",
-                     .text = "Both run, but neither can follow the other.",
-                     .advice = "Repair the network between them. Their logs say how the connections fail.",
-                     .commands = {"journalctl -u quorumd -n 50"}});
+      all.push_back(
+          {.code = name_of(code::partition),
+           .how = severity::threatens,
+           .member = r.name,
+           .title = std::format("{} and {} cannot reach each other", escaped_text(other->name), escaped_text(r.name)),
+           .text = "Both run, but neither can follow the other.",
+           .advice = "Repair the network between them. Their logs say how the connections fail.",
+           .commands = {"journalctl -u quorumd -n 50"}});
   const auto is_late_copy = [&](const auto& r) { return !r.learner && !r.witness && only_lags(r, rows); };
   const bool has_named_cause = q.with_data <= 1 && std::ranges::none_of(rows, is_late_copy);
   if (const auto r = std::ranges::find_if(rows, &client::status_row::sole_copy); r != rows.end() && !has_named_cause)
     all.push_back({.code = name_of(code::sole_copy),
                    .how = severity::threatens,
                    .member = r->name,
-                   .title = "Only " + escaped_text(r->name) + " has the newest writes",
+                   .title = std::format("Only {} has the newest writes", escaped_text(r->name)),
                    .text = "It commits with a witness, because no other member keeps up.",
                    .advice = "Keep it running until another member has caught up. If this lasts, look for a slow disk.",
                    .commands = {"quorumd latency"}});
@@ -220,7 +221,7 @@ bool is_sound(const client::status_row& r, status_rows rows) {
 
 std::string survival_of(status_rows rows) {
   const std::size_t spare = quorum_of(rows).failures_survived();
-  return spare == 0 ? "cannot lose a voter" : "survives the loss of " + counted(spare, "voter");
+  return spare == 0 ? "cannot lose a voter" : std::format("survives the loss of {}", counted(spare, "voter"));
 }
 
 std::vector<condition> raft_conditions(status_rows rows, std::string_view asked) {

@@ -5,6 +5,7 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <optional>
 #include <set>
@@ -39,7 +40,7 @@ std::string route_difference(status_rows rows, const char* key, ValueOf value_of
   if (members.size() < 2) return {};
   std::set<std::string> sides;
   for (const auto& [value, names] : members) sides.insert(names);
-  return std::string(key) + " (" + absl::StrJoin(sides, " against ") + ")";
+  return std::format("{} ({})", key, absl::StrJoin(sides, " against "));
 }
 
 /// Members on one machine need different numbers. So a number counts only if it has several meanings.
@@ -73,7 +74,7 @@ std::optional<condition> differing_routes(status_rows rows) {
   if (all.empty()) return {};
   return condition{.code = name_of(code::routes_differ),
                    .title = "Routes to keyspaces differ",
-                   .text = "the members' routes to keyspaces differ in " + listed(all) + ".",
+                   .text = std::format("the members' routes to keyspaces differ in {}.", listed(all)),
                    .advice = "Make the configurations equal, and restart the changed members."};
 }
 
@@ -86,7 +87,7 @@ std::optional<condition> inherited_closure(status_rows rows) {
   std::string text;
   for (const auto& [why, names] : members) {
     text += text.empty() ? "the keyspace 'default' is closed at " : ". It is closed at ";
-    text += listed(names) + ", because ";
+    text += std::format("{}, because ", listed(names));
     append_escaped(text, why);
   }
   return condition{.code = name_of(code::default_closed_by_others),
@@ -106,12 +107,13 @@ std::optional<condition> open_default(status_rows rows) {
     if (r.open && !closes(r)) open.push_back(r.name);
   if (open.empty()) return {};
   const bool others_close = std::ranges::any_of(rows, closes);
-  return condition{.code = name_of(code::default_open),
-                   .title = "The keyspace 'default' is open",
-                   .text = "the keyspace 'default' is open to every client" +
-                           (others_close ? " at " + listed(open) : std::string()) +
-                           ", so tenants whose route is missing share its keys.",
-                   .advice = std::string(how_to_close_default) + "."};
+  return condition{
+      .code = name_of(code::default_open),
+      .title = "The keyspace 'default' is open",
+      .text = std::format(
+          "the keyspace 'default' is open to every client{}, so tenants whose route is missing share its keys.",
+          others_close ? std::format(" at {}", listed(open)) : std::string()),
+      .advice = std::string(how_to_close_default) + "."};
 }
 
 } // namespace
@@ -125,9 +127,9 @@ std::vector<condition> route_notes(status_rows rows) {
 
 std::string open_default_after_restore(const member_routes& r, bool has_keyspaces) {
   if (r.default_closed || !(has_keyspaces || leads_to_tenants(r) || r.asks_certificates)) return {};
-  return std::string("the keyspace 'default' is open to every client, unless the backup has authentication on. If "
-                     "keyspaces were created after the backup, their tenants can get 'default' and share its keys. ") +
-         how_to_close_default;
+  return std::format("the keyspace 'default' is open to every client, unless the backup has authentication on. If "
+                     "keyspaces were created after the backup, their tenants can get 'default' and share its keys. {}",
+                     how_to_close_default);
 }
 
 } // namespace quorumd::health

@@ -7,6 +7,7 @@
 #include "daemon/protocol/verification.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::health {
 
@@ -44,16 +45,17 @@ bool has_reached_quota(const client::status_row& r) {
 
 std::optional<std::string> no_space(const client::status_row& r) {
   if (!r.error.empty()) return std::nullopt;
-  if (!r.memory_alarm.empty()) return phrases::escaped_text(r.memory_alarm) + ": until then, puts are refused";
+  if (!r.memory_alarm.empty())
+    return std::format("{}: until then, puts are refused", phrases::escaped_text(r.memory_alarm));
   if (has_reached_quota(r))
-    return "the store has " + std::to_string(r.store_bytes) + " bytes, and " +
-           (r.of_keyspace ? "the keyspace's quota" : "storage.quota_bytes") + " is " +
-           config::format_size(r.settings->quota_bytes) +
-           ". Delete keys or raise the quota: until then, puts are refused";
+    return std::format(
+        "the store has {} bytes, and {} is {}. Delete keys or raise the quota: until then, puts are refused",
+        r.store_bytes, r.of_keyspace ? "the keyspace's quota" : "storage.quota_bytes",
+        config::format_size(r.settings->quota_bytes));
   if (r.accepting) return std::nullopt;
-  return std::string("the disk lacks the space for the next snapshot and storage.reserve_bytes. ") +
-         (r.role == raft::role::leader ? "Puts are refused until there is more"
-                                       : "The member would refuse puts as the leader");
+  return std::format("the disk lacks the space for the next snapshot and storage.reserve_bytes. {}",
+                     r.role == raft::role::leader ? "Puts are refused until there is more"
+                                                  : "The member would refuse puts as the leader");
 }
 
 bool serves_all_groups(const client::status_row& r, status_rows rows) {
@@ -64,12 +66,13 @@ bool serves_all_groups(const client::status_row& r, status_rows rows) {
 std::string corruption_of(const client::status_row& r) {
   if (!r.corrupt.empty()) return r.corrupt;
   for (std::size_t i = 0; i != r.further.size(); ++i)
-    if (!r.further[i].corrupt.empty()) return "in group " + std::to_string(i + 2) + ", " + r.further[i].corrupt;
+    if (!r.further[i].corrupt.empty()) return std::format("in group {}, {}", i + 2, r.further[i].corrupt);
   return {};
 }
 
 std::string patience_text(const client::timing_report& t) {
-  return "election timeout " + phrases::duration_text(t.patience, phrases::time_style::timeout) + ": " + reason_text(t);
+  return std::format("election timeout {}: {}", phrases::duration_text(t.patience, phrases::time_style::timeout),
+                     reason_text(t));
 }
 
 std::string reason_text(const client::timing_report& r) {
@@ -79,8 +82,9 @@ std::string reason_text(const client::timing_report& r) {
     return r.mode == client::timing_mode::measured ? "a new leader starts from raft.election_timeout"
                                                    : "raft.election_timeout sets it";
   case late:
-    return "the leader was heard " +
-           phrases::duration_text(std::max(r.line.largest, r.line.percentile), phrases::time_style::timeout) + " late";
+    return std::format(
+        "the leader was heard {} late",
+        phrases::duration_text(std::max(r.line.largest, r.line.percentile), phrases::time_style::timeout));
   case calm:
     return "the network is stable";
   case false_election:

@@ -3,6 +3,7 @@
 #include "daemon/kv/key_ranges.hpp"
 
 #include <algorithm>
+#include <format>
 #include <optional>
 #include <string>
 #include <vector>
@@ -91,7 +92,7 @@ class judge {
   }
   [[nodiscard]] bool has(std::string_view role) const {
     if (user_.roles.contains(role)) return true;
-    if (missing_ != nullptr) *missing_ = "the role " + std::string(role);
+    if (missing_ != nullptr) *missing_ = std::format("the role {}", role);
     return false;
   }
   /// Always false.

@@ -1,5 +1,6 @@
 #include "daemon/kv/result.hpp"
 
+#include <format>
 #include <stdexcept>
 
 namespace quorumd::kv {
@@ -124,9 +125,9 @@ const char* describe(errc code) {
 
 std::string error::message() const {
   std::string text = describe(code_);
-  if (code_ == errc::compacted) text += " (the compaction floor is " + std::to_string(bound_.value()) + ")";
-  if (code_ == errc::future_revision) text += " (the current one is " + std::to_string(bound_.value()) + ")";
-  if (code_ == errc::answer_not_kept) text += " (the revision after it is " + std::to_string(bound_.value()) + ")";
+  if (code_ == errc::compacted) text += std::format(" (the compaction floor is {})", bound_.value());
+  if (code_ == errc::future_revision) text += std::format(" (the current one is {})", bound_.value());
+  if (code_ == errc::answer_not_kept) text += std::format(" (the revision after it is {})", bound_.value());
   return text;
 }
 

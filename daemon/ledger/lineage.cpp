@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <format>
 #include <span>
 #include <utility>
 
@@ -33,7 +34,7 @@ std::uint8_t seat_of(const charter& c, const charter_member& m) {
 } // namespace
 
 std::string endorsement_text(const digest& former, const digest& next) {
-  return "quorumd charter 1 " + hex_of_bytes(former) + " " + hex_of_bytes(next);
+  return std::format("quorumd charter 1 {} {}", hex_of_bytes(former), hex_of_bytes(next));
 }
 
 hotstuff::seat_set lineage::endorsers() const {

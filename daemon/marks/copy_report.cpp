@@ -5,6 +5,7 @@
 #include <absl/strings/escaping.h>
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <tuple>
 
@@ -123,9 +124,9 @@ std::string explain(const kv::error& e, const kv::store& s) {
   for (const auto& [prefix, copy] : s.copies()->all()) {
     if (copy.mark->newest().create() != e.bound()) continue;
     const std::optional<mark> m = mark::parse(kv::value_view(copy.mark->newest()));
-    const std::string home = m && !m->home.empty() ? "the cluster " + m->home : "another cluster";
-    return "the keys under '" + absl::CHexEscape(std::string(prefix)) + "' are a read-only copy. Their source is " +
-           home;
+    const std::string home = m && !m->home.empty() ? std::format("the cluster {}", m->home) : "another cluster";
+    return std::format("the keys under '{}' are a read-only copy. Their source is {}",
+                       absl::CHexEscape(std::string(prefix)), home);
   }
   return e.message();
 }

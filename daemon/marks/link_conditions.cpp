@@ -3,6 +3,7 @@
 #include "config/phrases/phrases.hpp"
 #include "config/phrases/plain_line.hpp"
 
+#include <format>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,9 +26,9 @@ class affected {
   void append_to(std::vector<health::condition>& all, health::condition c) const {
     if (count_ == 0) return;
     std::vector<std::string> names = names_;
-    if (count_ > named_max) names.push_back(phrases::grouped(count_ - named_max) + " more");
+    if (count_ > named_max) names.push_back(std::format("{} more", phrases::grouped(count_ - named_max)));
     if (count_ == 1) c.subject = phrases::escaped_text(names.front());
-    c.text += ": " + phrases::listed(names) + ".";
+    c.text += std::format(": {}.", phrases::listed(names));
     if (!reason_.empty()) c.text += (count_ == 1 ? " Reason: " : " The first one's reason: ") + reason_ + ".";
     c.commands = {"quorumd link status"};
     all.push_back(std::move(c));

@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 #include <cmath>
+#include <format>
 
 namespace quorumd::client {
 
@@ -86,20 +87,19 @@ double field_reader::read_rate(const capnp::DynamicValue::Reader& from) const {
 
 std::size_t field_reader::accepted_size(std::size_t size, const size_rule& rule, wire::codec_errc otherwise) const {
   if (size > rule.max && rule.how != size_rule::excess::clipped)
-    refuse_field(otherwise,
-                 "is longer than allowed: " + std::to_string(size) + ", and the limit is " + std::to_string(rule.max));
+    refuse_field(otherwise, std::format("is longer than allowed: {}, and the limit is {}", size, rule.max));
   return std::min(size, rule.max);
 }
 
 void field_reader::refuse_field(wire::codec_errc code, const std::string& what) const {
-  refuse(code, std::string("the field ") + from_.getSchema().getShortDisplayName().cStr() + "." +
-                   field_.getProto().getName().cStr() + " " + what);
+  refuse(code, std::format("the field {}.{} {}", from_.getSchema().getShortDisplayName().cStr(),
+                           field_.getProto().getName().cStr(), what));
 }
 
 void field_reader::refuse_unknown_kind() const {
-  refuse(wire::codec_errc::unknown_kind, "the " +
-                                             absl::AsciiStrToLower(from_.getSchema().getShortDisplayName().cStr()) +
-                                             " is of a kind that this version does not know");
+  refuse(wire::codec_errc::unknown_kind,
+         std::format("the {} is of a kind that this version does not know",
+                     absl::AsciiStrToLower(from_.getSchema().getShortDisplayName().cStr())));
 }
 
 } // namespace quorumd::client

@@ -74,13 +74,16 @@ std::string timetable::read_rule(std::string_view text, rule& to) {
   const std::vector<absl::string_view> sides = absl::StrSplit(whole, '=');
   const std::vector<absl::string_view> words = absl::StrSplit(sides.front(), ' ', absl::SkipEmpty());
   if (sides.size() != 2 || words.size() < 2 || words.size() > 3)
-    return "expected [DAYS] HH:MM-HH:MM ZONE=PRIORITY, such as 'Mon-Fri 07:00-19:00 Europe/Berlin=80', and got " +
-           in_single_quotes(whole);
+    return std::format(
+        "expected [DAYS] HH:MM-HH:MM ZONE=PRIORITY, such as 'Mon-Fri 07:00-19:00 Europe/Berlin=80', and got {}",
+        in_single_quotes(whole));
   if (absl::CivilDay date; words.size() == 3 && absl::ParseCivilTime(words[0], &date)) {
     to.date = date - first_day;
   } else if (words.size() == 3) {
     const auto days = weekdays_of(words[0]);
-    if (!days) return "expected days such as Mon-Fri, Sat,Sun or 2030-01-31, and got " + in_single_quotes(words[0]);
+    if (!days)
+      return std::format("expected days such as Mon-Fri, Sat,Sun or 2030-01-31, and got {}",
+                         in_single_quotes(words[0]));
     to.weekdays = *days;
   }
   const absl::string_view span = words[words.size() - 2];
@@ -88,14 +91,13 @@ std::string timetable::read_rule(std::string_view text, rule& to) {
   const auto from = time_of_day(ends.front());
   const auto until = time_of_day(ends.back());
   if (ends.size() != 2 || !from || !until || *from == minutes_a_day)
-    return "expected times such as 07:00-19:00 before the time zone, and got " + in_single_quotes(span);
-  if (*from == *until) return in_single_quotes(span) + " is empty. A whole day is 00:00-24:00";
+    return std::format("expected times such as 07:00-19:00 before the time zone, and got {}", in_single_quotes(span));
+  if (*from == *until) return std::format("{} is empty. A whole day is 00:00-24:00", in_single_quotes(span));
   if (!is_zone_name(words.back()))
-    return "expected a time zone such as Europe/Berlin or UTC, and got " + in_single_quotes(words.back());
+    return std::format("expected a time zone such as Europe/Berlin or UTC, and got {}", in_single_quotes(words.back()));
   const auto priority = small_number(absl::StripAsciiWhitespace(sides.back()));
   if (!priority || *priority > priority_most)
-    return "expected a priority from 0 to " + std::to_string(priority_most) + ", and got " +
-           in_single_quotes(sides.back());
+    return std::format("expected a priority from 0 to {}, and got {}", priority_most, in_single_quotes(sides.back()));
   to.from = *from;
   to.until = *until;
   to.zone = std::string(words.back());
@@ -104,8 +106,7 @@ std::string timetable::read_rule(std::string_view text, rule& to) {
 }
 
 std::variant<timetable, std::string> timetable::parse(std::string_view text) {
-  if (text.size() > timetable_bytes_max)
-    return "a timetable has at most " + std::to_string(timetable_bytes_max) + " bytes";
+  if (text.size() > timetable_bytes_max) return std::format("a timetable has at most {} bytes", timetable_bytes_max);
   if (!std::ranges::all_of(text, absl::ascii_isprint))
     return "a timetable has only printable ASCII. Write a plain hyphen between the times";
   timetable t;

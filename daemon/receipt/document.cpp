@@ -4,6 +4,7 @@
 #include "consensus/types/hex.hpp"
 #include "daemon/receipt/json_form.hpp"
 
+#include <format>
 #include <utility>
 
 namespace quorumd::receipt {
@@ -13,8 +14,8 @@ subject subject::of(const hotstuff::verifier& tools, const ledger::charter& c, s
 }
 
 hotstuff::bytes subject::text_at(std::uint64_t unix_ms) const {
-  const std::string text = "quorumd receipt " + std::to_string(format_version) + " " + hex_of_bytes(first_charter) +
-                           " " + hex_of_bytes(charter) + " " + hex_of_bytes(statement) + " " + std::to_string(unix_ms);
+  const std::string text = std::format("quorumd receipt {} {} {} {} {}", format_version, hex_of_bytes(first_charter),
+                                       hex_of_bytes(charter), hex_of_bytes(statement), unix_ms);
   const auto all = std::as_bytes(std::span(text));
   return {all.begin(), all.end()};
 }

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <format>
 #include <span>
 #include <utility>
 
@@ -33,7 +34,7 @@ struct refusal : std::exception {
 
 template <class T>
 const T& well_formed(const T* part, std::string_view name) {
-  if (part == nullptr) refuse(flaw::kind::malformed, "its field '" + std::string(name) + "' is missing or malformed");
+  if (part == nullptr) refuse(flaw::kind::malformed, std::format("its field '{}' is missing or malformed", name));
   return *part;
 }
 
@@ -82,8 +83,10 @@ void check_trust(std::span<const listed_charter> all, const hotstuff::digest& tr
   if (std::ranges::contains(all, trusted, &listed_charter::hash)) return;
   const ledger::charter& oldest = all.front().content;
   if (oldest.first == trusted && oldest.serial != 1)
-    refuse(flaw::kind::other_charter, "its charters begin with number " + std::to_string(oldest.serial) +
-                                          ", so the first hash cannot prove it. Give the hash of that charter");
+    refuse(flaw::kind::other_charter,
+           std::format(
+               "its charters begin with number {}, so the first hash cannot prove it. Give the hash of that charter",
+               oldest.serial));
   refuse(flaw::kind::other_charter,
          "none of its charters has that hash. It is from another cluster, or older than that charter");
 }
@@ -100,14 +103,15 @@ class signature_tally {
   std::size_t add(const value& name, std::span<const std::byte> text, const value& signature) {
     const auto member = std::ranges::find(charter_.members, text_in(name, "signer"), &ledger::charter_member::name);
     if (member == charter_.members.end())
-      refuse(flaw::kind::signature, "a signer of " + signed_part_ + " is no member");
+      refuse(flaw::kind::signature, std::format("a signer of {} is no member", signed_part_));
     const auto seat = static_cast<std::size_t>(member - charter_.members.begin());
-    if (signers_[seat]) refuse(flaw::kind::repeated_signer, member->name + " signs " + signed_part_ + " twice");
+    if (signers_[seat])
+      refuse(flaw::kind::repeated_signer, std::format("{} signs {} twice", member->name, signed_part_));
     const std::string given = bytes_in(signature, "signature");
     hotstuff::signature s{};
     std::memcpy(s.data(), given.data(), std::min(given.size(), s.size()));
     if (given.size() != s.size() || !tools_.verify(member->key, text, s))
-      refuse(flaw::kind::signature, member->name + " has not signed " + signed_part_);
+      refuse(flaw::kind::signature, std::format("{} has not signed {}", member->name, signed_part_));
     signers_.set(seat);
     return seat;
   }
@@ -115,7 +119,8 @@ class signature_tally {
   /// The row in which the signers hold enough weight.
   [[nodiscard]] std::size_t row() const {
     const std::optional<std::size_t> found = charter_.row_with_correct(signers_);
-    if (!found) refuse(flaw::kind::weight, "the signers of " + signed_part_ + " hold at most a third of the weight");
+    if (!found)
+      refuse(flaw::kind::weight, std::format("the signers of {} hold at most a third of the weight", signed_part_));
     return *found;
   }
 
@@ -131,7 +136,7 @@ void check_succession(const hotstuff::verifier& tools, const listed_charter& for
   if (next.content.serial != former.content.serial + 1 || next.content.first != ledger::chain_of(tools, former.content))
     refuse(flaw::kind::other_charter, "its charters do not follow each other");
   const std::string text = ledger::endorsement_text(former.hash, next.hash);
-  signature_tally tally(tools, former.content, "charter " + std::to_string(next.content.serial));
+  signature_tally tally(tools, former.content, std::format("charter {}", next.content.serial));
   for (const value& item : list_in(endorsements, "endorsements")) {
     const array& e = list_in(item, "endorsements", 2);
     tally.add(e[0], std::as_bytes(std::span(text)), e[1]);

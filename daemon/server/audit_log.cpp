@@ -53,7 +53,7 @@ bool audit_budget::covers(const node::audit_record& r) {
 audit_budget::caller& audit_budget::caller_of(const node::audit_record& r) {
   if (!r.keyspace.empty()) return keyspaces_[{r.keyspace, !r.missing.empty()}]; // only the operator adds names
   std::string key = r.from.substr(0, r.from.rfind(':'));
-  if (r.action != log_in_action || r.missing.empty()) key += " as " + r.user.substr(0, 256);
+  if (r.action != log_in_action || r.missing.empty()) key += std::format(" as {}", r.user.substr(0, 256));
   if (callers_.size() >= callers_max && !callers_.contains(key)) return further_callers_;
   return callers_[std::move(key)];
 }
@@ -154,7 +154,8 @@ std::string audit_log::append(std::string_view lines) const {
     n = ::write(fd, lines.data(), lines.size());
     if (n > 0) lines.remove_prefix(static_cast<std::size_t>(n));
   }
-  std::string why = n < 0 ? "audit.file: cannot write " + settings_.file.string() + ": " + std::strerror(errno) : "";
+  std::string why =
+      n < 0 ? std::format("audit.file: cannot write {}: {}", settings_.file.string(), std::strerror(errno)) : "";
   if (fd >= 0) ::close(fd);
   return why;
 }

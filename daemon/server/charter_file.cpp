@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -62,9 +63,10 @@ class charter_reader {
 
   bool expect(bool holds, const config::yaml_node& n, const std::string& what) {
     if (!holds && !n.refused)
-      found_.push_back(config::mistake_at(n.at.source.empty() ? file_ : n.at,
-                                          (n.key.empty() ? "" : config::in_quotes(n.key) + ": ") + "expected " + what +
-                                              ", got " + n.described()));
+      found_.push_back(
+          config::mistake_at(n.at.source.empty() ? file_ : n.at,
+                             std::format("{}expected {}, got {}", n.key.empty() ? "" : config::in_quotes(n.key) + ": ",
+                                         what, n.described())));
     return holds;
   }
 
@@ -72,10 +74,11 @@ class charter_reader {
   bool is_map(const config::yaml_node& n, const std::vector<std::string_view>& keys) {
     std::string all;
     for (const std::string_view key : keys) all.append(all.empty() ? "" : ", ").append(key);
-    if (!expect(n.is == config::yaml_node::kind::map, n, "a mapping with " + all)) return false;
+    if (!expect(n.is == config::yaml_node::kind::map, n, std::format("a mapping with {}", all))) return false;
     for (const config::yaml_node& c : n.children)
       if (std::ranges::count(keys, c.key) == 0)
-        found_.push_back(config::mistake_at(c.key_at, "expected one of " + all + ", got " + config::in_quotes(c.key)));
+        found_.push_back(
+            config::mistake_at(c.key_at, std::format("expected one of {}, got {}", all, config::in_quotes(c.key))));
     return true;
   }
 
@@ -84,7 +87,7 @@ class charter_reader {
   const config::yaml_node* required(const config::yaml_node& map, std::string_view key) {
     const config::yaml_node* const n = child(map, key);
     if (n == nullptr)
-      found_.push_back(config::mistake_at(map.at, "expected " + std::string(key) + ", got nothing: it is required"));
+      found_.push_back(config::mistake_at(map.at, std::format("expected {}, got nothing: it is required", key)));
     return n;
   }
 
@@ -97,8 +100,9 @@ class charter_reader {
 
   std::string name_in(const config::yaml_node& n, const std::string& text) {
     if (!config::valid_name(text))
-      found_.push_back(config::mistake_at(n.key_at, "expected a name of letters, digits, `.`, `_` and `-`, got " +
-                                                        config::in_quotes(text)));
+      found_.push_back(
+          config::mistake_at(n.key_at, std::format("expected a name of letters, digits, `.`, `_` and `-`, got {}",
+                                                   config::in_quotes(text))));
     return text;
   }
 
@@ -199,29 +203,30 @@ std::string charter_members_text(std::span<const ledger::charter_member> all) {
   for (const ledger::charter_member& m : all) {
     std::string prefixes;
     for (const std::string& p : m.prefixes) prefixes += (prefixes.empty() ? "" : ", ") + yaml_string(p);
-    out += "  " + yaml_name(m.name) + ":\n    key: " + hex_of_bytes(m.key) + "\n    peer: " + yaml_string(m.address) +
-           "\n    writes: [" + prefixes + "]\n";
-    if (m.quota_bytes != 0) out += "    quota_bytes: " + config::format_size(m.quota_bytes) + "\n";
+    out += std::format("  {}:\n    key: {}\n    peer: {}\n    writes: [{}]\n", yaml_name(m.name), hex_of_bytes(m.key),
+                       yaml_string(m.address), prefixes);
+    if (m.quota_bytes != 0) out += std::format("    quota_bytes: {}\n", config::format_size(m.quota_bytes));
   }
   return out;
 }
 
 std::string charter_text(const ledger::charter& c) {
-  std::string out = "name: " + yaml_name(c.name) + "\nserial: " + std::to_string(c.serial) + "\n";
-  if (c.first != hotstuff::digest()) out += "first: " + hex_of_bytes(c.first) + "\n";
-  if (c.backup != hotstuff::digest()) out += "backup: " + hex_of_bytes(c.backup) + "\n";
-  out += "level: " + std::to_string(c.level) + "\n" + charter_members_text(c.members) + "weights:\n";
-  if (c.period_ms != 0) out += "  period: " + config::format_duration(std::chrono::milliseconds(c.period_ms)) + "\n";
+  std::string out = std::format("name: {}\nserial: {}\n", yaml_name(c.name), c.serial);
+  if (c.first != hotstuff::digest()) out += std::format("first: {}\n", hex_of_bytes(c.first));
+  if (c.backup != hotstuff::digest()) out += std::format("backup: {}\n", hex_of_bytes(c.backup));
+  out += std::format("level: {}\n{}weights:\n", c.level, charter_members_text(c.members));
+  if (c.period_ms != 0)
+    out += std::format("  period: {}\n", config::format_duration(std::chrono::milliseconds(c.period_ms)));
   out += "  rows:\n";
   for (const std::vector<std::uint32_t>& row : c.weights) {
     for (std::size_t at = 0; at < row.size(); ++at)
-      out += (at == 0 ? "    - {" : ", ") + yaml_name(c.members[at].name) + ": " + std::to_string(row[at]);
+      out += std::format("{}{}: {}", at == 0 ? "    - {" : ", ", yaml_name(c.members[at].name), row[at]);
     out += "}\n";
   }
-  return out + "settings:\n  quota_bytes: " + config::format_size(c.settings.quota_bytes) +
-         "\n  history_bytes_max: " + config::format_size(c.settings.history_bytes_max) +
-         "\n  keep_revisions: " + std::to_string(c.settings.keep_revisions) +
-         "\n  snapshot_every_bytes: " + config::format_size(c.snapshot_every_bytes) + "\n";
+  return std::format(
+      "{}settings:\n  quota_bytes: {}\n  history_bytes_max: {}\n  keep_revisions: {}\n  snapshot_every_bytes: {}\n",
+      out, config::format_size(c.settings.quota_bytes), config::format_size(c.settings.history_bytes_max),
+      c.settings.keep_revisions, config::format_size(c.snapshot_every_bytes));
 }
 
 } // namespace quorumd::daemon

@@ -44,6 +44,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <format>
 #include <future>
 #include <memory>
 #include <optional>
@@ -73,7 +74,7 @@ class server final : private node::process_reports {
       , lifecycle_(l) {
     const std::size_t n = loops_of(s);
     for (std::size_t i = 0; i < n; ++i)
-      loops_.push_back(std::make_unique<coro::loop>("loop-" + std::to_string(i), clock_));
+      loops_.push_back(std::make_unique<coro::loop>(std::format("loop-{}", i), clock_));
   }
 
   int run() {
@@ -276,11 +277,13 @@ class server final : private node::process_reports {
     const std::size_t ports = exposures(settings_).size();
     if (ports == 0) return;
     node_->conditions().post(
-        "ports", {{.code = name_of(health::code::port_exposed),
-                   .title = "A port is exposed without TLS",
-                   .text = settings_.node.name + " listens on " + phrases::counted(ports, "port") +
-                           " beyond its machine without TLS: others on the network can read and change the traffic.",
-                   .advice = "Set tls.clients and tls.members, or keep the ports on a trusted network."}});
+        "ports",
+        {{.code = name_of(health::code::port_exposed),
+          .title = "A port is exposed without TLS",
+          .text = std::format(
+              "{} listens on {} beyond its machine without TLS: others on the network can read and change the traffic.",
+              settings_.node.name, phrases::counted(ports, "port")),
+          .advice = "Set tls.clients and tls.members, or keep the ports on a trusted network."}});
   }
 
   ended_with listen_for(std::unique_ptr<coro::acceptor>& to, const char* key, const config::address& at) {
@@ -336,7 +339,7 @@ class server final : private node::process_reports {
   /// Starts the peer port and the admin socket first, so that 'quorumd status' shows the progress of the replay.
   ended_with join_cluster() {
     std::string all = settings_.listen.peer.text();
-    for (const std::string& more : settings_.listen.more_peers) all += " or " + more;
+    for (const std::string& more : settings_.listen.more_peers) all += std::format(" or {}", more);
     const ended_with failed = listen_at("listen.peer", all, [this]() -> boost::system::error_code {
       auto started =
           boost::asio::co_spawn(network_loop().get_executor(), node_->start(), boost::asio::use_future).get();
@@ -430,7 +433,7 @@ class server final : private node::process_reports {
           "tls.client_certs=required",
           settings_.listen.client.text());
     lifecycle_.announce(settings_, node_->self(), bound_);
-    manager_.ready("serving clients at " + settings_.listen.client.text());
+    manager_.ready(std::format("serving clients at {}", settings_.listen.client.text()));
   }
 
   int wait_for_stop() {
@@ -460,7 +463,8 @@ class server final : private node::process_reports {
     if (announced_) manager_.reloading(); // systemd would take the end of a reload for the end of the start
     if (reloader_.reload_all().admins) reload_admins();
     if (clients_) clients_->invited().set_terms(join_token::terms_of(settings_.tls));
-    if (announced_) manager_.ready(clients_ ? "serving clients at " + settings_.listen.client.text() : waiting_status);
+    if (announced_)
+      manager_.ready(clients_ ? std::format("serving clients at {}", settings_.listen.client.text()) : waiting_status);
   }
 
   void reload_admins() {

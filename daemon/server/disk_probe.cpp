@@ -8,6 +8,7 @@
 
 #include <cerrno>
 #include <chrono>
+#include <format>
 #include <system_error>
 
 namespace quorumd::daemon {
@@ -47,7 +48,7 @@ coro::task<void> disk_probe::run(coro::loop* l, health::board* failures, std::fu
 
 health::condition disk_probe::failure(int error) const {
   return health::failing_disk(
-      member_, "It cannot sync the directory of its log: " + std::generic_category().message(error) + ".");
+      member_, std::format("It cannot sync the directory of its log: {}.", std::generic_category().message(error)));
 }
 
 coro::duration disk_probe::wait() const {

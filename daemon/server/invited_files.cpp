@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <string_view>
 
 namespace quorumd::daemon {
@@ -63,19 +64,19 @@ std::string invited_files::keep(const tls_terms& terms) const {
 tls::loaded<tls_terms> invited_files::terms() const {
   const std::string path = folder_ / terms_file;
   if (!has(terms_file))
-    return tls::refusal(
-        folder_.string() + " has the certificate of an invited member, but no " + terms_file +
-        ", so this node does not know which ports need TLS. Start it once with its token, which need "
-        "not be valid any more. Or give its configuration a section tls that names the files tls-*, and "
-        "sets members, clients and client_certs");
+    return tls::refusal(std::format(
+        "{} has the certificate of an invited member, but no {}, so this node does not know which ports need TLS. "
+        "Start it once with its token, which need not be valid any more. Or give its configuration a section tls that "
+        "names the files tls-*, and sets members, clients and client_certs",
+        folder_.string(), terms_file));
   std::string text;
   if (std::string wrong = tls::read_file(path, text); !wrong.empty()) return tls::refusal(std::move(wrong));
   tls_terms read;
   std::string_view rest = text;
   for (const terms_line& t : all_terms)
     if (!take_line(rest, t, read))
-      return tls::refusal(path + ": expected the line " + t.key + "=off, =optional or =required");
-  if (!rest.empty()) return tls::refusal(path + ": expected three lines, and found more");
+      return tls::refusal(std::format("{}: expected the line {}=off, =optional or =required", path, t.key));
+  if (!rest.empty()) return tls::refusal(std::format("{}: expected three lines, and found more", path));
   return read;
 }
 

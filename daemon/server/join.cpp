@@ -22,6 +22,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <format>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -96,8 +97,8 @@ coro::task<std::optional<wire::hello>> greet_as_newcomer(coro::loop* l, coro::ne
     co_return std::nullopt;
   }
   if (!may_be_member(**dialed, *who, peer.certified_host())) {
-    *why += "its certificate is not for " + peer.certified_host() +
-            ". Name a host of the member's certificate in cluster.join_peers";
+    *why += std::format("its certificate is not for {}. Name a host of the member's certificate in cluster.join_peers",
+                        peer.certified_host());
     co_return std::nullopt;
   }
   wire::greeting::list alone;
@@ -115,8 +116,9 @@ coro::task<std::optional<wire::hello>> greet_as_newcomer(coro::loop* l, coro::ne
   limit.cancel();
   co_await limit.join();
   if (auto* answer = std::get_if<wire::hello>(&heard.first)) co_return std::move(*answer);
-  *why += (heard.error.empty() ? "it did not answer with a hello" : heard.error) +
-          ". Check that this is a peer address with the same use of TLS. quorumd cannot join members that run etcd";
+  *why += std::format(
+      "{}. Check that this is a peer address with the same use of TLS. quorumd cannot join members that run etcd",
+      heard.error.empty() ? "it did not answer with a hello" : heard.error);
   co_return std::nullopt;
 }
 
@@ -131,10 +133,14 @@ coro::task<told> ask_at_client_port(coro::loop* l, const newcomer* who, const jo
   if (answer.has_error()) {
     t.why = answer.error().message();
   } else if (const auto* m = std::get_if<client::members_reply>(&answer->reply.body)) {
-    t = {m->cluster, m->cluster_name, {}, node::introduction_from(*m), "the cluster does not list " + who->name};
+    t = {m->cluster,
+         m->cluster_name,
+         {},
+         node::introduction_from(*m),
+         std::format("the cluster does not list {}", who->name)};
     t.id = t.members.members.find_newcomer(who->name, who->addresses.front());
   } else {
-    t.why = c->endpoint() + ": the server sent an answer of the wrong kind";
+    t.why = std::format("{}: the server sent an answer of the wrong kind", c->endpoint());
   }
   co_await c->stop();
   co_return t;
@@ -311,7 +317,8 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
       if (a)
         one.push_back(std::move(*a));
       else
-        answers.missing = "this node cannot listen on " + settings.listen.peer.text() + ": " + a.error().message();
+        answers.missing =
+            std::format("this node cannot listen on {}: {}", settings.listen.peer.text(), a.error().message());
       port.start(std::move(one));
     }
     waiting(answers.missing.empty() ? "it listens for unlisted members first" : answers.missing,
@@ -362,9 +369,10 @@ storage::result<void> find_cluster(const config::settings& settings, node::node_
     told t = ask_once(ask, who, s);
     if (t.id) {
       if (!self.cluster_name.empty() && self.cluster_name != t.cluster_name)
-        return storage::error(storage::error_code::foreign, contact,
-                              "this is a member of cluster '" + t.cluster_name + "', but cluster.name is '" +
-                                  self.cluster_name + "'. Correct one of them");
+        return storage::error(
+            storage::error_code::foreign, contact,
+            std::format("this is a member of cluster '{}', but cluster.name is '{}'. Correct one of them",
+                        t.cluster_name, self.cluster_name));
       self.cluster = t.cluster;
       self.cluster_name = t.cluster_name;
       self.id = t.id;

@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <format>
 
 namespace quorumd::daemon {
 namespace {
@@ -48,7 +49,7 @@ coro::task<boost::system::result<std::string>> exchange_once(coro::loop* l, coro
 }
 
 tls::loaded<tls::invitation> fetch_invitation(const join_token& token, const config::address& member) {
-  const auto failed = [&](const std::string& why) { return tls::refusal(member.text() + ": " + why); };
+  const auto failed = [&](const std::string& why) { return tls::refusal(std::format("{}: {}", member.text(), why)); };
   tls::context_options unverified; // this node has no CA yet. The seal proves where the answer is from
   unverified.protocols = {tls::invitation_protocol};
   auto context = tls::context::load(unverified);
@@ -111,7 +112,8 @@ std::string accept_invitation(const join_token& token, const config::settings& s
     const std::filesystem::path folder = std::filesystem::absolute(file).parent_path();
     if (std::filesystem::create_directories(folder, ignored))
       std::filesystem::permissions(folder, std::filesystem::perms::owner_all, ignored);
-    if (::access(folder.c_str(), W_OK) != 0) return "cannot write " + file.string() + ": " + std::strerror(errno);
+    if (::access(folder.c_str(), W_OK) != 0)
+      return std::format("cannot write {}: {}", file.string(), std::strerror(errno));
   }
   const auto got = fetch_invitation(token, s.cluster.join);
   if (!got) return got.error().what();
@@ -119,8 +121,8 @@ std::string accept_invitation(const join_token& token, const config::settings& s
   if (wrong.empty()) wrong = tls::write_file(s.tls.key, got->own.key, true);
   if (wrong.empty()) wrong = tls::write_file(s.tls.cert, got->own.certificate, false);
   if (wrong.empty() && got->name != s.node.name)
-    return "the invitation is for " + got->name + ", and this node is " + s.node.name + ". Start it with --name " +
-           got->name;
+    return std::format("the invitation is for {}, and this node is {}. Start it with --name {}", got->name, s.node.name,
+                       got->name);
   return wrong;
 }
 

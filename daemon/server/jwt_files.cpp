@@ -4,6 +4,8 @@
 #include "consensus/types/invariant.hpp"
 #include "daemon/telemetry/logging.hpp"
 
+#include <format>
+
 namespace quorumd::daemon {
 namespace {
 
@@ -32,7 +34,7 @@ std::string jwt_files::open(const config::auth_settings& s) {
   const api::jwt_keys::options wanted = jwt_options_of(s);
   files_.watch(key_files_of(wanted));
   const auto made = api::jwt_keys::load(wanted);
-  if (!made) return "JWT: " + made.error().what();
+  if (!made) return std::format("JWT: {}", made.error().what());
   keys_.replace(s.has_jwt() ? *made : nullptr);
   for (const std::string& warning : (*made)->warnings()) telemetry::warn("jwt_keys", "JWT: {detail}", warning);
   return {};
@@ -54,16 +56,18 @@ void jwt_files::reload(const config::auth_settings& s, reloaded& out) {
     keys_.replace(s.has_jwt() ? read.keys : nullptr);
     if (s.has_jwt() && read.errors.empty()) out.tell("JWT: the keys were read again");
   } else {
-    for (const std::string& why : read.errors) out.refuse("JWT: " + why);
-    out.refuse("JWT: none of the new settings is in force" +
-               (earlier ? ". The earlier keys stay in use, from " + phrases::listed(earlier_files) : ""));
+    for (const std::string& why : read.errors) out.refuse(std::format("JWT: {}", why));
+    out.refuse(std::format(
+        "JWT: none of the new settings is in force{}",
+        earlier ? std::format(". The earlier keys stay in use, from {}", phrases::listed(earlier_files)) : ""));
     if (!earlier) return;
     read = api::jwt_keys::load_over(earlier.get(), earlier->loaded_with());
     QUORUMD_INVARIANT(read.keys != nullptr, "with the same settings, every broken file has keys to keep");
     keys_.replace(read.keys);
   }
-  for (const std::string& why : read.errors) out.refuse("JWT: " + why + ". The earlier keys stay in use for that file");
-  for (const std::string& warning : read.keys->warnings()) out.warn("JWT: " + warning);
+  for (const std::string& why : read.errors)
+    out.refuse(std::format("JWT: {}. The earlier keys stay in use for that file", why));
+  for (const std::string& warning : read.keys->warnings()) out.warn(std::format("JWT: {}", warning));
 }
 
 tls::loaded<std::vector<std::string>> check_jwks_file(const config::auth_settings& s) {

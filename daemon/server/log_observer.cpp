@@ -113,7 +113,7 @@ void log_observer::audited(const node::audit_record& r) {
   if (r.missing.empty()) return;
   say(severity::info, who + r.action,
       log_event("request_refused", "refused '{operation}' to {}{}: it needs {needs}", r.action, who,
-                r.from.empty() ? "" : " at " + r.from, printable(r.missing))
+                r.from.empty() ? "" : std::format(" at {}", r.from), printable(r.missing))
           .with("user", r.user)
           .with("client", r.from)
           .with("keyspace", keyspace));

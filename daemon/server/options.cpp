@@ -12,6 +12,7 @@
 #include "daemon/server/listeners.hpp"
 
 #include <algorithm>
+#include <format>
 #include <memory>
 #include <set>
 #include <string>
@@ -147,7 +148,7 @@ node::node_options node_options_of(const config::settings& s) {
 
 node_id member_id(std::string_view cluster, std::string_view name, log_index changed_at) {
   if (!config::valid_name(name) && !coro::parse_peer_address(name)) return {};
-  const std::string again = changed_at ? " " + std::to_string(changed_at.value()) : ""; // names contain no blanks
+  const std::string again = changed_at ? std::format(" {}", changed_at.value()) : ""; // names contain no blanks
   return config::node_id_of(cluster, std::string(name) + again);
 }
 

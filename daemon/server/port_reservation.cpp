@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 #include <string>
 
 namespace quorumd::daemon {
@@ -42,7 +43,7 @@ boost::system::result<port_reservation> port_reservation::bound_to(std::uint32_t
     return boost::system::error_code(errno, boost::system::system_category());
   r.port_ = ntohs(at.sin_port);
   sockaddr_un name{.sun_family = AF_UNIX, .sun_path = {}};
-  std::ranges::copy("quorumd-port-" + std::to_string(r.port_), name.sun_path + 1);
+  std::ranges::copy(std::format("quorumd-port-{}", r.port_), name.sun_path + 1);
   // A free port may have a claim of a process that is just ending.
   if (::bind(r.claim_, reinterpret_cast<const sockaddr*>(&name), sizeof name) != 0 && errno == EADDRINUSE && port != 0)
     return boost::system::error_code(EADDRINUSE, boost::system::system_category());

@@ -147,7 +147,7 @@ std::string security::open(const config::settings& s, bool began_plain) {
     if (settings_.members != tls_use::off) o.server = use(members_port_options, wrong);
     members_ = std::make_unique<tls::secure_network>(plain_, std::move(o));
   }
-  if (!wrong.empty()) return "TLS: " + wrong;
+  if (!wrong.empty()) return std::format("TLS: {}", wrong);
   for (const std::string& warning : warnings()) telemetry::warn("tls_warning", "TLS: {reason}", warning);
   if (settings_.members != tls_use::off && settings_.trust_unknown_members)
     telemetry::warn("unknown_members_trusted",
@@ -176,7 +176,8 @@ std::string security::check_own_name(const config::tls_settings& s) const {
   if (!found) return found.error().what();
   const std::vector<std::string>& names = found->front().names;
   if (found->front().is_user)
-    return file + ": the certificate is a user's. The extended key usage of a member's allows servers and clients";
+    return std::format(
+        "{}: the certificate is a user's. The extended key usage of a member's allows servers and clients", file);
   if (std::ranges::count(names, name_) != 0) return {};
   return std::format("{}: the certificate is for {}, and this node is {}. A member's certificate has the member's name "
                      "among its alternative names",
@@ -191,7 +192,7 @@ std::string security::read_all(const config::tls_settings& s) {
     if (!read) return read.error().what();
     const auto now = std::chrono::system_clock::now();
     if ((*read)->expires() <= now && r.live->current()->expires() > now)
-      return (*read)->expiring() + ": the certificate has expired, and the one in use has not";
+      return std::format("{}: the certificate has expired, and the one in use has not", (*read)->expiring());
     fresh.push_back(std::move(*read));
   }
   // Open connections would hide such a mistake until the next restart. This member's rules stand for the others'.
@@ -203,9 +204,9 @@ std::string security::read_all(const config::tls_settings& s) {
   for (const auto& [judge, shown] : {std::pair(port, dial), std::pair(dial, port)})
     if (port != roles_.size() && !tls::allows_certificate_of(*fresh[judge], *fresh[shown], name_, host_) &&
         tls::allows_certificate_of(*fresh[judge], *roles_[shown].live->current(), name_, host_))
-      return fresh[shown]->options().certificate +
-             ": members would refuse the certificate. Its usage must allow "
-             "servers and clients, and its names must fit this member and tls.member_names";
+      return std::format("{}: members would refuse the certificate. Its usage must allow servers and clients, and its "
+                         "names must fit this member and tls.member_names",
+                         fresh[shown]->options().certificate);
   for (std::size_t i = 0; i < roles_.size(); ++i) roles_[i].live->replace(std::move(fresh[i]));
   return {};
 }
@@ -215,10 +216,10 @@ void security::reload(const config::tls_settings& s, reloaded& out) {
   settings_ = s; // also if they cannot be used now: their files may be corrected
   watch_files();
   if (const std::string wrong = read_all(s); !wrong.empty()) {
-    out.refuse("TLS: the files were not taken, and those read before stay in use: " + wrong);
+    out.refuse(std::format("TLS: the files were not taken, and those read before stay in use: {}", wrong));
     return;
   }
-  for (const std::string& warning : warnings()) out.warn("TLS: " + warning);
+  for (const std::string& warning : warnings()) out.warn(std::format("TLS: {}", warning));
   warned_ = {};
   count_days();
   out.tell(std::format("TLS: certificates, keys and revocation lists were read again; this node's certificate is valid "
@@ -278,8 +279,8 @@ std::vector<std::string> exposures(const config::settings& s) {
   std::vector<std::string> out;
   const auto check = [&](const config::address& at, tls_use use, const char* advice) {
     if (at.host.empty() || at.loopback() || use == tls_use::required) return;
-    out.push_back("LISTENING ON " + at.text() +
-                  " WITHOUT TLS: others on the network can read and change its traffic. " + advice);
+    out.push_back(std::format("LISTENING ON {} WITHOUT TLS: others on the network can read and change its traffic. {}",
+                              at.text(), advice));
   };
   for (const client_listener& l : client_listeners(s)) {
     if (l.only_metrics) continue;

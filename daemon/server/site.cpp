@@ -77,9 +77,9 @@ void site::reload(const config::link_settings& s, reloaded& out) {
   settings_ = s;
   const std::uint64_t before = certificates_;
   if (const std::string wrong = read_files(); !wrong.empty()) {
-    if (is_same && !is_cut_off_) return out.refuse("link: it keeps its earlier files: " + wrong);
+    if (is_same && !is_cut_off_) return out.refuse(std::format("link: it keeps its earlier files: {}", wrong));
     hand_over(wrong);
-    return out.refuse("link: it is cut off until its files can be used: " + wrong);
+    return out.refuse(std::format("link: it is cut off until its files can be used: {}", wrong));
   }
   if (certificates_ != before) out.tell("link: it dials again, with its new certificates");
   hand_over();

@@ -8,6 +8,7 @@
 #include "daemon/server/options.hpp"
 #include "daemon/server/version/version.hpp"
 
+#include <format>
 #include <utility>
 #include <vector>
 
@@ -57,14 +58,15 @@ client::status_row waiting_node::row(const std::string& name, bool tells_reason)
   r.speaks = client::protocol_level;
   r.accepting = true;
   const std::lock_guard lock(mutex_);
-  r.assessed = {{.code = name_of(health::code::waiting_to_join),
-                 .how = health::severity::stops,
-                 .member = name,
-                 .title = phrases::escaped_text(name) + " waits to join its cluster",
-                 .text = tells_reason ? "Reason: " + reason_ + "." : "Only the users of the admin socket see why.",
-                 .advice = awaits_founders_ ? "Start the other members. A new cluster begins when all of them answer."
-                                            : "Ask 'quorumd status' at another member.",
-                 .commands = {"journalctl -u quorumd -n 50"}}};
+  r.assessed = {
+      {.code = name_of(health::code::waiting_to_join),
+       .how = health::severity::stops,
+       .member = name,
+       .title = std::format("{} waits to join its cluster", phrases::escaped_text(name)),
+       .text = tells_reason ? std::format("Reason: {}.", reason_) : "Only the users of the admin socket see why.",
+       .advice = awaits_founders_ ? "Start the other members. A new cluster begins when all of them answer."
+                                  : "Ask 'quorumd status' at another member.",
+       .commands = {"journalctl -u quorumd -n 50"}}};
   return r;
 }
 

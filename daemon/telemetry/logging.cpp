@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <format>
 #include <iomanip>
 #include <memory>
 #include <sstream>
@@ -97,7 +98,9 @@ void set_up_log(const config::log_settings& s, bool as_etcd) {
   auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
   const bool to_journal = std::getenv("JOURNAL_STREAM") != nullptr;
   const std::string time = "%Y-%m-%dT%H:%M:%S.%eZ";
-  const std::string line = log_style.is_json ? R"({"ts":")" + time + R"(",%v})" : to_journal ? "%v" : time + " %l: %v";
+  const std::string line = log_style.is_json ? R"({"ts":")" + time + R"(",%v})"
+                           : to_journal      ? "%v"
+                                             : std::format("{} %l: %v", time);
   formatter->add_flag<journal_severity>('*').set_pattern((to_journal ? "%*" : "") + line);
   logger->set_formatter(std::move(formatter));
   logger->set_level(to_spdlog(s.level));

@@ -11,6 +11,7 @@
 #include <cstring>
 #include <ctime>
 #include <dirent.h>
+#include <format>
 #include <map>
 #include <set>
 #include <sys/resource.h>
@@ -139,7 +140,8 @@ void name_age(namer& n, const char* name, std::optional<std::chrono::millisecond
 
 void name_conditions(namer& n, const std::vector<client::condition>& all) {
   std::set<std::string> series; // Prometheus refuses a page that repeats one
-  for (const client::condition& c : all) series.insert(c.code + " " + client::name_of(c.how) + " " + c.about());
+  for (const client::condition& c : all)
+    series.insert(std::format("{} {} {}", c.code, client::name_of(c.how), c.about()));
   for (const std::string& of : series) n.now("condition", 1, of);
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <string_view>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -49,11 +50,11 @@ void service_manager::status(const std::string& text) {
 }
 
 void service_manager::extend_start(std::chrono::microseconds by) {
-  notify("EXTEND_TIMEOUT_USEC=" + std::to_string(by.count()));
+  notify(std::format("EXTEND_TIMEOUT_USEC={}", by.count()));
 }
 
 void service_manager::stopping(std::chrono::microseconds at_most) {
-  notify("STOPPING=1\nEXTEND_TIMEOUT_USEC=" + std::to_string(at_most.count()));
+  notify(std::format("STOPPING=1\nEXTEND_TIMEOUT_USEC={}", at_most.count()));
 }
 
 void service_manager::alive() {

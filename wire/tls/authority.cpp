@@ -23,7 +23,7 @@ constexpr std::size_t common_name_bytes_max = 64; ///< RFC 5280; OpenSSL leaves 
 refusal openssl_refusal(const std::string& what) {
   const char* const why = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
-  return refusal(what + ": " + (why != nullptr ? why : "OpenSSL refuses it"));
+  return refusal(std::format("{}: {}", what, why != nullptr ? why : "OpenSSL refuses it"));
 }
 
 std::string pem_of(const std::function<int(BIO*)>& write) {
@@ -136,10 +136,11 @@ certificate_facts facts_of(X509* c) {
   f.key_fingerprint = hex_text(digest.data(), n);
   if (EVP_PKEY* const key = X509_get0_pubkey(c)) {
     const char* const kind = OBJ_nid2sn(EVP_PKEY_get_base_id(key));
-    f.key = std::string(EVP_PKEY_get_base_id(key) == EVP_PKEY_EC ? "EC"
+    f.key = std::format("{}, {} bits",
+                        EVP_PKEY_get_base_id(key) == EVP_PKEY_EC ? "EC"
                         : kind != nullptr                        ? kind
-                                                                 : "?") +
-            ", " + std::to_string(EVP_PKEY_get_bits(key)) + " bits";
+                                                                 : "?",
+                        EVP_PKEY_get_bits(key));
   }
   f.names = describe(c, user_name::common_name).names;
   f.begins = time_of(X509_get0_notBefore(c));
@@ -190,7 +191,8 @@ loaded<identity> issue(const identity& authority, const subject& s) {
   if (!ca || !ca_key || X509_check_private_key(ca.get(), ca_key.get()) != 1)
     return openssl_refusal("the CA's certificate and key do not belong together");
   for (const std::string& name : s.names)
-    if (!may_stand_in_extension(name)) return refusal("'" + name + "' is neither a DNS name nor an IP address");
+    if (!may_stand_in_extension(name))
+      return refusal(std::format("'{}' is neither a DNS name nor an IP address", name));
   if (s.is_user && !s.names.empty()) return refusal("a user's certificate names no host");
   if (s.is_user && !may_name_user(s.common_name))
     return refusal("a user's name in a certificate has up to 64 letters, digits and characters of . - _ : * @");
@@ -210,7 +212,7 @@ loaded<identity> issue(const identity& authority, const subject& s) {
       (!s.is_user || add_user_name(c.get(), s.common_name)) &&
       (s.names.empty() || add_extension(c.get(), ca.get(), NID_subject_alt_name, alternative_names(s.names))) &&
       X509_sign(c.get(), ca_key.get(), EVP_sha256()) != 0;
-  if (!good) return openssl_refusal("the certificate for " + s.common_name + " could not be made");
+  if (!good) return openssl_refusal(std::format("the certificate for {} could not be made", s.common_name));
   return as_pem(c.get(), key.get());
 }
 

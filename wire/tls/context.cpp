@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <format>
 #include <stdexcept>
 #include <string_view>
 
@@ -166,7 +167,7 @@ std::string context::show_key() {
   X509_gmtime_adj(X509_getm_notAfter(own.get()), 0);
   const bool shown = X509_set_pubkey(own.get(), key) == 1 && X509_sign(own.get(), key, nullptr) > 0 &&
                      SSL_CTX_use_certificate(native_, own.get()) == 1 && SSL_CTX_use_PrivateKey(native_, key) == 1;
-  return shown ? std::string() : "OpenSSL refuses the member's key: " + take_openssl_error().message();
+  return shown ? std::string() : std::format("OpenSSL refuses the member's key: {}", take_openssl_error().message());
 }
 
 std::string context::read_identity() {
@@ -178,11 +179,12 @@ std::string context::read_identity() {
   X509* const own = chain.front().get();
   if (X509_check_private_key(own, key.get()) != 1) {
     ERR_clear_error();
-    return options_.key + ": the key does not belong to the certificate in " + options_.certificate;
+    return std::format("{}: the key does not belong to the certificate in {}", options_.key, options_.certificate);
   }
   if (SSL_CTX_use_certificate(native_, own) != 1 || SSL_CTX_use_PrivateKey(native_, key.get()) != 1) {
     const char* const why = ERR_reason_error_string(ERR_peek_error());
-    std::string text = options_.certificate + ": OpenSSL refuses it: " + (why != nullptr ? why : "for no reason");
+    std::string text =
+        std::format("{}: OpenSSL refuses it: {}", options_.certificate, why != nullptr ? why : "for no reason");
     ERR_clear_error();
     return text;
   }
@@ -191,11 +193,12 @@ std::string context::read_identity() {
   expires_ = first.at;
   expiring_ = std::move(first.name);
   if (X509_cmp_current_time(X509_get0_notBefore(own)) > 0)
-    warnings_.push_back(options_.certificate + ": the certificate is valid only from " +
-                        coro::utc_text(time_of(X509_get0_notBefore(own)), coro::time_form::readable));
+    warnings_.push_back(std::format("{}: the certificate is valid only from {}", options_.certificate,
+                                    coro::utc_text(time_of(X509_get0_notBefore(own)), coro::time_form::readable)));
   struct stat file{};
   if (::stat(options_.key.c_str(), &file) == 0 && (file.st_mode & S_IROTH) != 0)
-    warnings_.push_back(options_.key + ": every user of this machine can read the private key: chmod o-r it");
+    warnings_.push_back(
+        std::format("{}: every user of this machine can read the private key: chmod o-r it", options_.key));
   return {};
 }
 
@@ -210,8 +213,8 @@ std::string context::read_authorities() {
     X509_STORE_add_cert(SSL_CTX_get_cert_store(native_), one.get());
     if (options_.server && options_.peer_certificate != demand::off) SSL_CTX_add_client_CA(native_, one.get());
     if (X509_cmp_current_time(X509_get0_notAfter(one.get())) < 0)
-      warnings_.push_back(options_.authorities + ": the CA " + name_text(X509_get_subject_name(one.get())) +
-                          " has expired, and with it all certificates that it issued");
+      warnings_.push_back(std::format("{}: the CA {} has expired, and with it all certificates that it issued",
+                                      options_.authorities, name_text(X509_get_subject_name(one.get()))));
   }
   ERR_clear_error();
   return {};
@@ -237,13 +240,13 @@ std::string context::read_revocations() {
       // A CA's list outlives the CA during a rotation. A refusal of the files would keep that CA trusted. The list
       // stays in force, because it may also be that of an intermediate CA which only the other end shows.
       if (ca == authorities.end() && !authorities.empty())
-        warnings_.push_back(path + ": the revocation list of " + issuer +
-                            " is signed by none of the trusted CAs. It stays in force. If its CA is retired, remove it "
-                            "from tls.crl");
+        warnings_.push_back(std::format("{}: the revocation list of {} is signed by none of the trusted CAs. It stays "
+                                        "in force. If its CA is retired, remove it from tls.crl",
+                                        path, issuer));
       const ASN1_TIME* const next = X509_CRL_get0_nextUpdate(crl.get());
       if (next != nullptr && X509_cmp_current_time(next) < 0)
-        warnings_.push_back(path + ": a newer revocation list of " + issuer + " was due on " +
-                            coro::utc_text(time_of(next), coro::time_form::readable) + "; this one stays in force");
+        warnings_.push_back(std::format("{}: a newer revocation list of {} was due on {}; this one stays in force",
+                                        path, issuer, coro::utc_text(time_of(next), coro::time_form::readable)));
       lists_.push_back({std::move(crl)});
     }
   }

@@ -4,6 +4,7 @@
 #include "wire/tls/error.hpp"
 #include "wire/tls/pem.hpp"
 
+#include <format>
 #include <utility>
 
 namespace quorumd::tls {
@@ -23,7 +24,8 @@ std::string bounded_name(const X509_NAME* name) {
 
 std::string ca_named(const X509* ca, const std::string& file) {
   const bool has_file = !file.empty() && file != system_authorities;
-  return "the CA " + bounded_name(X509_get_subject_name(ca)) + (has_file ? " in " + file : "");
+  return std::format("the CA {}{}", bounded_name(X509_get_subject_name(ca)),
+                     has_file ? std::format(" in {}", file) : "");
 }
 
 std::chrono::system_clock::time_point end_of_validity(const X509* c) {
@@ -33,7 +35,7 @@ std::chrono::system_clock::time_point end_of_validity(const X509* c) {
 std::string fault_of_ca(int result, const X509* ca) {
   switch (result) {
   case X509_V_ERR_CERT_HAS_EXPIRED:
-    return "has expired (" + coro::utc_text(end_of_validity(ca), coro::time_form::readable) + ")";
+    return std::format("has expired ({})", coro::utc_text(end_of_validity(ca), coro::time_form::readable));
   case X509_V_ERR_CERT_NOT_YET_VALID:
     return "is not valid yet: compare the clocks of both machines";
   case X509_V_ERR_CERT_REVOKED:
@@ -44,7 +46,7 @@ std::string fault_of_ca(int result, const X509* ca) {
   case X509_V_ERR_INVALID_CA:
     return "may not issue certificates";
   default:
-    return std::string("is refused: ") + X509_verify_cert_error_string(result);
+    return std::format("is refused: {}", X509_verify_cert_error_string(result));
   }
 }
 
@@ -68,13 +70,13 @@ void note_culprit(const context& own, X509_STORE_CTX* chain, X509* culprit) {
   if (culprit == nullptr) return;
   if (is_untrusted(result)) {
     noted_culprit =
-        certificate_error(noted_culprit.message() + " (" + bounded_name(X509_get_issuer_name(culprit)) + ")",
+        certificate_error(std::format("{} ({})", noted_culprit.message(), bounded_name(X509_get_issuer_name(culprit))),
                           certificate_fault::untrusted_ca);
   } else if (X509_cmp(culprit, X509_STORE_CTX_get0_cert(chain)) != 0) {
     const bool was_sent = X509_STORE_CTX_get_error_depth(chain) < X509_STORE_CTX_get_num_untrusted(chain);
-    noted_culprit =
-        certificate_error("its certificate depends on " + ca_named(culprit, was_sent ? "" : own.options().authorities) +
-                          ", which " + fault_of_ca(result, culprit));
+    noted_culprit = certificate_error(std::format("its certificate depends on {}, which {}",
+                                                  ca_named(culprit, was_sent ? "" : own.options().authorities),
+                                                  fault_of_ca(result, culprit)));
   }
 }
 
@@ -89,9 +91,9 @@ boost::system::error_code take_handshake_error(const context& own, const SSL* co
   const bool is_refused =
       reason == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED || reason == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE;
   if (!is_refused || own.expiring().empty() || own.expires() > std::chrono::system_clock::now()) return plain;
-  return certificate_error(std::string("it refused this end's ") + (own.expires_by_ca() ? "chain: " : "certificate: ") +
-                           own.expiring() + " has expired (" +
-                           coro::utc_text(own.expires(), coro::time_form::readable) + ")");
+  return certificate_error(std::format("it refused this end's {}{} has expired ({})",
+                                       own.expires_by_ca() ? "chain: " : "certificate: ", own.expiring(),
+                                       coro::utc_text(own.expires(), coro::time_form::readable)));
 }
 
 expiry first_to_expire(const context_options& o, const std::vector<certificate_ptr>& shown) {

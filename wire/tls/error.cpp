@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <format>
 #include <mutex>
 #include <string>
 
@@ -77,7 +78,7 @@ std::string verification_text(int result) {
   case X509_V_ERR_INVALID_PURPOSE:
     return "its certificate is not meant for this: its extended key usage lacks this end's role";
   default:
-    return std::string("its certificate is refused: ") + X509_verify_cert_error_string(result);
+    return std::format("its certificate is refused: {}", X509_verify_cert_error_string(result));
   }
 }
 
@@ -117,7 +118,7 @@ std::string reason_text(int reason) {
     return "it asks for a protocol that is not spoken on this port";
   default: {
     const char* const known = ERR_reason_error_string(ERR_PACK(ERR_LIB_SSL, 0, reason));
-    return "TLS failed: " + std::string(known != nullptr ? known : "an unknown error");
+    return std::format("TLS failed: {}", known != nullptr ? known : "an unknown error");
   }
   }
 }

@@ -9,6 +9,7 @@
 #include <boost/system/system_error.hpp>
 
 #include <exception>
+#include <format>
 #include <utility>
 
 namespace quorumd::tls {
@@ -85,7 +86,7 @@ bool may_be_plain(const error_code& e) {
 
 handshake_workers::handshake_workers(std::size_t threads, const std::string& name, coro::thread_worker::priority p) {
   for (std::size_t i = 0; i < threads; ++i)
-    workers_.push_back(std::make_unique<handshake_worker>(name + "-" + std::to_string(i), p));
+    workers_.push_back(std::make_unique<handshake_worker>(std::format("{}-{}", name, i), p));
 }
 
 handshake_worker& handshake_workers::next() {

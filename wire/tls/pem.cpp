@@ -12,6 +12,7 @@
 #include <cstring>
 #include <ctime>
 #include <filesystem>
+#include <format>
 #include <string_view>
 #include <utility>
 
@@ -40,15 +41,17 @@ bool ended_well() {
 /// The system would take the part before a zero byte, which is another file.
 std::string check_path(const std::string& path) {
   const std::size_t zero = path.find('\0');
-  return zero == std::string::npos ? "" : path.substr(0, zero) + ": a zero byte follows in the file's name";
+  return zero == std::string::npos ? ""
+                                   : std::format("{}: a zero byte follows in the file's name", path.substr(0, zero));
 }
 
 std::string read_with(decltype(coro::read_text_file) read, const std::string& path, std::string& into) {
   into.clear();
   if (std::string wrong = check_path(path); !wrong.empty()) return wrong;
   auto text = read(path, file_bytes_max);
-  if (!text && text.error().value() == EFBIG) return path + ": it has more than 4 MiB, which no such file has";
-  if (!text) return path + ": " + text.error().message();
+  if (!text && text.error().value() == EFBIG)
+    return std::format("{}: it has more than 4 MiB, which no such file has", path);
+  if (!text) return std::format("{}: {}", path, text.error().message());
   into = *std::move(text);
   return {};
 }
@@ -75,7 +78,7 @@ std::string write_file(const std::string& path, std::string_view text, bool secr
     if (open >= 0) ::close(open);
   if (written) return {};
   ::unlink(part.c_str());
-  return path + ": " + std::strerror(why);
+  return std::format("{}: {}", path, std::strerror(why));
 }
 
 std::string read_certificates(const std::string& path, std::vector<certificate_ptr>& into) {
@@ -84,8 +87,9 @@ std::string read_certificates(const std::string& path, std::vector<certificate_p
   const bio_ptr from = over(bytes);
   while (X509* const one = PEM_read_bio_X509(from.get(), nullptr, nullptr, nullptr)) into.emplace_back(one);
   const bool whole = ended_well();
-  if (into.empty()) return path + ": expected a certificate in PEM (-----BEGIN CERTIFICATE-----), found none";
-  if (!whole) return path + ": certificate " + std::to_string(into.size() + 1) + " is damaged";
+  if (into.empty())
+    return std::format("{}: expected a certificate in PEM (-----BEGIN CERTIFICATE-----), found none", path);
+  if (!whole) return std::format("{}: certificate {} is damaged", path, into.size() + 1);
   return {};
 }
 
@@ -100,8 +104,9 @@ std::string read_key(const std::string& path, key_ptr& into) {
   OPENSSL_cleanse(bytes.data(), bytes.size());
   ERR_clear_error();
   if (into) return {};
-  if (passphrase) return path + ": the key has a passphrase, which nobody can enter here: store it without one";
-  return path + ": expected a private key in PEM (-----BEGIN PRIVATE KEY-----), found none";
+  if (passphrase)
+    return std::format("{}: the key has a passphrase, which nobody can enter here: store it without one", path);
+  return std::format("{}: expected a private key in PEM (-----BEGIN PRIVATE KEY-----), found none", path);
 }
 
 std::string read_public_key(const std::string& path, key_ptr& into) {
@@ -113,7 +118,7 @@ std::string read_public_key(const std::string& path, key_ptr& into) {
   into.reset(certificate ? X509_get_pubkey(certificate.get())
                          : PEM_read_bio_PUBKEY(over(bytes).get(), nullptr, give_no_passphrase, &passphrase));
   ERR_clear_error();
-  return into ? "" : path + ": expected a public key in PEM (-----BEGIN PUBLIC KEY-----), found none";
+  return into ? "" : std::format("{}: expected a public key in PEM (-----BEGIN PUBLIC KEY-----), found none", path);
 }
 
 std::string read_revocation_lists(const std::string& path, std::vector<crl_ptr>& into) {
@@ -125,12 +130,13 @@ std::string read_revocation_lists(const std::string& path, std::vector<crl_ptr>&
   const bio_ptr from = over(is_pem ? *text : bytes);
   if (is_pem) {
     while (X509_CRL* const one = PEM_read_bio_X509_CRL(from.get(), nullptr, nullptr, nullptr)) into.emplace_back(one);
-    if (!ended_well()) return path + ": it is damaged";
+    if (!ended_well()) return std::format("{}: it is damaged", path);
   } else if (X509_CRL* const one = d2i_X509_CRL_bio(from.get(), nullptr)) {
     into.emplace_back(one);
   }
   ERR_clear_error();
-  return into.size() != before ? std::string() : path + ": expected a revocation list in PEM or DER, found none";
+  return into.size() != before ? std::string()
+                               : std::format("{}: expected a revocation list in PEM or DER, found none", path);
 }
 
 std::chrono::system_clock::time_point time_of(const ASN1_TIME* t) {

@@ -11,6 +11,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <fstream>
 #include <vector>
 
@@ -133,8 +134,8 @@ key_ptr curve_key_from(const public_numbers& n, int bits) {
   if (n.x.size() > size || n.y.size() > size) return nullptr;
   // Some libraries leave out leading zeros, against the RFC. The 4 marks an uncompressed point.
   const std::string point =
-      "\x04" + std::string(size - n.x.size(), '\0') + n.x + std::string(size - n.y.size(), '\0') + n.y;
-  const std::string curve = "P-" + std::to_string(bits);
+      std::format("\x04{}{}{}{}", std::string(size - n.x.size(), '\0'), n.x, std::string(size - n.y.size(), '\0'), n.y);
+  const std::string curve = std::format("P-{}", bits);
   const key_parts_ptr parts(OSSL_PARAM_BLD_new());
   OSSL_PARAM_BLD_push_utf8_string(parts.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), curve.size());
   OSSL_PARAM_BLD_push_octet_string(parts.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
@@ -145,12 +146,12 @@ key_ptr curve_key_from(const public_numbers& n, int bits) {
 
 loaded<signature_key> signature_key::load(std::string_view method, const std::string& path, bool signs) {
   const auto* const m = std::ranges::find(signature_methods, method, &signature_method::name);
-  if (m == signature_methods.end()) return refusal(path + ": " + std::string(method) + " is not a signature method");
+  if (m == signature_methods.end()) return refusal(std::format("{}: {} is not a signature method", path, method));
   key_ptr key;
   bool fits = false;
   if (m->key_type == EVP_PKEY_HMAC) {
     std::ifstream file(path, std::ios::binary);
-    if (!file) return refusal(path + ": cannot be read: " + std::strerror(errno));
+    if (!file) return refusal(std::format("{}: cannot be read: {}", path, std::strerror(errno)));
     key = secret_in(std::move(file));
     fits = key != nullptr;
   } else {
@@ -158,7 +159,7 @@ loaded<signature_key> signature_key::load(std::string_view method, const std::st
       return refusal(std::move(wrong));
     fits = fits_method(*m, key.get());
   }
-  if (!fits) return refusal(path + ": " + std::string(method) + " needs " + m->key_name);
+  if (!fits) return refusal(std::format("{}: {} needs {}", path, method, m->key_name));
   signature_key made;
   made.method_ = m;
   made.key_ = std::move(key);
@@ -177,8 +178,8 @@ loaded<signature_key> signature_key::from_numbers(std::string_view method, const
   else
     key.reset(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, bytes_of(n.x), n.x.size()));
   ERR_clear_error();
-  if (!key) return refusal("its numbers are not a valid key for " + std::string(method));
-  if (!fits_method(*m, key.get())) return refusal(std::string(method) + " needs " + m->key_name);
+  if (!key) return refusal(std::format("its numbers are not a valid key for {}", method));
+  if (!fits_method(*m, key.get())) return refusal(std::format("{} needs {}", method, m->key_name));
   signature_key made;
   made.method_ = m;
   made.key_ = std::move(key);

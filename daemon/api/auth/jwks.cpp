@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 #include <utility>
 
 namespace quorumd::api {
@@ -49,20 +50,20 @@ tls::loaded<tls::signature_key> public_key_in(const boost::json::object& key) {
 tls::loaded<jwks> jwks::load(const std::string& path) {
   const auto text = coro::read_text_file(path, bytes_max);
   if (text) return parse(*text, path);
-  return tls::refusal(path + ": " +
-                      (text.error().value() == EFBIG ? "it has more than 1 MiB" : text.error().message()));
+  return tls::refusal(
+      std::format("{}: {}", path, text.error().value() == EFBIG ? "it has more than 1 MiB" : text.error().message()));
 }
 
 tls::loaded<jwks> jwks::parse(std::string_view json, const std::string& path) {
   boost::json::error_code wrong;
   const boost::json::value whole = boost::json::parse(json, wrong);
-  if (wrong) return tls::refusal(path + ": this is not JSON in UTF-8: " + wrong.message());
+  if (wrong) return tls::refusal(std::format("{}: this is not JSON in UTF-8: {}", path, wrong.message()));
   const boost::json::value* list = whole.is_object() ? whole.get_object().if_contains("keys") : nullptr;
   if (list == nullptr || !list->is_array())
     return tls::refusal(path +
                         R"(: expected a JSON Web Key Set, {"keys": [...]}, as an issuer serves it at its jwks_uri)");
   if (list->get_array().size() > keys_max)
-    return tls::refusal(path + ": it has more than " + std::to_string(keys_max) + " keys");
+    return tls::refusal(std::format("{}: it has more than {} keys", path, keys_max));
   jwks set;
   const boost::json::object nothing;
   for (std::size_t number = 0; const boost::json::value& item : list->get_array()) {
@@ -72,9 +73,10 @@ tls::loaded<jwks> jwks::parse(std::string_view json, const std::string& path) {
     if (auto made = public_key_in(one))
       set.keys_.push_back({text_member(one, "kid"), method_of_key(one), std::move(*made)});
     else
-      set.warnings_.push_back(path + ": key " + std::to_string(number) + " is left out: " + made.error().what());
+      set.warnings_.push_back(std::format("{}: key {} is left out: {}", path, number, made.error().what()));
   }
-  if (set.keys_.empty()) set.warnings_.push_back(path + ": it has no usable key, so no JWT of its issuer is valid");
+  if (set.keys_.empty())
+    set.warnings_.push_back(std::format("{}: it has no usable key, so no JWT of its issuer is valid", path));
   return set;
 }
 

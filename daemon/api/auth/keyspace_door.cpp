@@ -2,6 +2,7 @@
 
 #include "daemon/api/auth/catalog_check.hpp"
 
+#include <format>
 #include <utility>
 
 namespace quorumd::api {
@@ -14,7 +15,7 @@ keyspace_door::refusal keyspace_door::unknown(const std::string& name) const {
   if (!default_.auth().known() || (directory_ != nullptr && !directory_->is_complete()))
     return {wire::request_errc::overloaded,
             "this member is a witness or is still catching up, so it serves no keyspace; ask another member"};
-  return {.text = "the keyspace '" + name + "' does not exist, or does not admit this client",
+  return {.text = std::format("the keyspace '{}' does not exist, or does not admit this client", name),
           .depends_on = directory_ != nullptr ? name : std::string()};
 }
 
@@ -85,10 +86,10 @@ keyspace_door::decision keyspace_door::decide(const arrival& a, bool knows_claim
   if (may_be_listed && !who.listed_by && !who.is_unclaimed) e.is_foreign = true;
   auto slot = a.is_admin ? member_budget::tenant_slot() : budget_.connect(found->host->keyspace_id(), found->settings);
   if (!slot)
-    return refusal{
-        wire::request_errc::overloaded,
-        "the keyspace '" + s.name +
-            "' has as many connections to this member as its settings allow, or as other keyspaces leave to it"};
+    return refusal{wire::request_errc::overloaded,
+                   std::format("the keyspace '{}' has as many connections to this member as its settings allow, or as "
+                               "other keyspaces leave to it",
+                               s.name)};
   e.pass = std::make_shared<keyspace_pass>(rules(), routes, budget_, std::move(who), found->host, *std::move(slot));
   return e;
 }

@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -41,7 +42,7 @@ std::string random_bytes(std::size_t n) {
 /// Empty if there is not enough memory.
 std::string scrypt(std::string_view password, std::string salt, unsigned log_cost) {
   // scrypt pads the password with zero bytes. So one that ends with such bytes needs something to tell it apart.
-  if (password.ends_with('\0')) salt += "/" + std::to_string(password.size());
+  if (password.ends_with('\0')) salt += std::format("/{}", password.size());
   std::string key(key_bytes, '\0');
   const std::uint64_t cost = std::uint64_t{1} << log_cost;
   const std::uint64_t memory =
@@ -102,7 +103,7 @@ std::string hash_password(std::string_view password, unsigned log_cost) {
   const std::string salt = random_bytes(salt_bytes);
   const std::string key = scrypt(password, salt, log_cost);
   QUORUMD_INVARIANT(!key.empty(), "scrypt has memory");
-  return std::string(method) + std::to_string(log_cost) + "$" + hex_of_bytes(salt) + "$" + hex_of_bytes(key);
+  return std::format("{}{}${}${}", method, log_cost, hex_of_bytes(salt), hex_of_bytes(key));
 }
 
 bool is_password_hash(std::string_view hashed) {
@@ -127,8 +128,8 @@ passwords::passwords(const options& o)
   const std::string key = random_bytes(key_.size());
   std::copy(key.begin(), key.end(), key_.begin());
   for (std::size_t i = 0; i < std::max<std::size_t>(o.threads, 1); ++i)
-    lanes_.push_back({std::make_unique<coro::thread_worker>("password-" + std::to_string(i),
-                                                            coro::thread_worker::priority::humble)});
+    lanes_.push_back(
+        {std::make_unique<coro::thread_worker>(std::format("password-{}", i), coro::thread_worker::priority::humble)});
 }
 
 passwords::~passwords() = default;

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <ctime>
+#include <format>
 #include <memory>
 
 namespace quorumd::api {
@@ -34,7 +35,7 @@ std::string token_digest(std::string_view letters) {
 }
 
 std::string token_text(const node::password_hasher::grant& g, const jwt_keys* signer) {
-  const std::string place = "." + std::to_string(g.at.value());
+  const std::string place = std::format(".{}", g.at.value());
   if (signer == nullptr) return g.secret.letters + place;
   // The claim has the digest. With the letters, a client could go on after the JWT has expired.
   return signer->sign({.user = g.user,

@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -121,8 +122,8 @@ class page {
 
   void peers() {
     const auto series = [this](const std::string& name, node_id remote, std::uint64_t n) {
-      out_ += name + "{Local=\"" + short_hex(m_.id.value()) + "\",Remote=\"" + short_hex(remote.value()) + "\"} " +
-              std::to_string(n) + "\n";
+      out_ += std::format("{}{{Local=\"{}\",Remote=\"{}\"}} {}\n", name, short_hex(m_.id.value()),
+                          short_hex(remote.value()), n);
     };
     begin("etcd_network_known_peers", "gauge", "1 for each member of the cluster.");
     for (const client::named_member& member : m_.members) series("etcd_network_known_peers", member.id, 1);
@@ -151,7 +152,7 @@ class page {
       const auto who = std::ranges::find(m_.members, r.of, &client::named_member::name);
       if (r.name != reading || who == m_.members.end()) continue;
       if (std::exchange(first, false)) begin(name, "counter", help);
-      out_ += name + "{" + label + "=\"" + short_hex(who->id.value()) + "\"} " + std::to_string(r.value) + "\n";
+      out_ += std::format("{}{{{}=\"{}\"}} {}\n", name, label, short_hex(who->id.value()), r.value);
     }
   }
 
@@ -199,7 +200,7 @@ class page {
         if (r.name != c.reading) continue;
         if (first) begin(c.name, "counter", c.help);
         first = false;
-        out_ += std::string(c.name) + "{" + call_labels(r.of, type_of) + "} " + std::to_string(r.value) + "\n";
+        out_ += std::format("{}{{{}}} {}\n", c.name, call_labels(r.of, type_of), r.value);
       }
     }
   }
@@ -211,8 +212,8 @@ class page {
     std::string out;
     if (blank != of.size()) out += "grpc_code=\"" + std::string(of.substr(blank + 1)) + "\",";
     const std::string_view called = slash == of.size() ? std::string_view() : of.substr(slash + 1, blank - slash - 1);
-    return out + "grpc_method=\"" + std::string(called) + "\",grpc_service=\"" + std::string(of.substr(0, slash)) +
-           "\",grpc_type=\"" + type + "\"";
+    return std::format("{}grpc_method=\"{}\",grpc_service=\"{}\",grpc_type=\"{}\"", out, called, of.substr(0, slash),
+                       type);
   }
 
   void process() {
@@ -265,13 +266,13 @@ class page {
     const std::string series(name);
     const std::string prefix = label.empty() ? label : label + ",";
     const auto bucket = [&](const std::string& le, std::uint64_t n) {
-      out_ += series + "_bucket{" + prefix + "le=\"" + le + "\"} " + std::to_string(n) + "\n";
+      out_ += std::format("{}_bucket{{{}le=\"{}\"}} {}\n", series, prefix, le, n);
     };
     for (const std::uint64_t bound : buckets) bucket(prometheus_seconds(bound), h.count_up_to(bound));
     bucket("+Inf", h.count());
     const std::string labels = label.empty() ? label : "{" + label + "}";
-    out_ += series + "_sum" + labels + " " + prometheus_seconds(h.sum()) + "\n";
-    out_ += series + "_count" + labels + " " + std::to_string(h.count()) + "\n";
+    out_ += std::format("{}_sum{} {}\n", series, labels, prometheus_seconds(h.sum()));
+    out_ += std::format("{}_count{} {}\n", series, labels, h.count());
   }
 
   const client::metrics_reply& m_;

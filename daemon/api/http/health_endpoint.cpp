@@ -3,6 +3,7 @@
 #include "wire/uri/uri.hpp"
 
 #include <algorithm>
+#include <format>
 #include <string>
 
 namespace quorumd::api {
@@ -23,10 +24,8 @@ constexpr std::string_view leader_trouble = "RAFT NO LEADER";
 /// One line for each check, in etcd's form. Checks after a failed one are left out.
 std::string checks_text(bool live, std::string_view trouble) {
   const std::string_view read = live ? "serializable_read" : "linearizable_read";
-  const auto passed = [](std::string_view check) { return "[+]" + std::string(check) + " ok\n"; };
-  const auto failed = [&](std::string_view check) {
-    return "[-]" + std::string(check) + " failed: " + std::string(trouble) + "\n";
-  };
+  const auto passed = [](std::string_view check) { return std::format("[+]{} ok\n", check); };
+  const auto failed = [&](std::string_view check) { return std::format("[-]{} failed: {}\n", check, trouble); };
   if (trouble == corrupt_trouble) return failed("data_corruption");
   return (live ? std::string() : passed("data_corruption")) + (trouble.empty() ? passed(read) + "ok\n" : failed(read));
 }

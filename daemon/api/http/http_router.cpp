@@ -3,12 +3,15 @@
 #include "daemon/api/auth/keyspace_route.hpp"
 #include "daemon/api/http/web_rules.hpp"
 
+#include <format>
+
 namespace quorumd::api {
 namespace {
 
 /// As etcd answers.
 std::string version_text(const emulated_etcd& as) {
-  std::string text = R"({"etcdserver":")" + as.version + R"(","etcdcluster":")" + as.cluster_version() + '"';
+  std::string text =
+      std::format("{}{}{}{}\"", R"({"etcdserver":")", as.version, R"(","etcdcluster":")", as.cluster_version());
   if (!as.before_3_6()) text += R"(,"storage":")" + as.cluster_version() + '"';
   return text + '}';
 }
@@ -42,8 +45,9 @@ void http_router::serve(std::int32_t id, const routed_request& r) {
   }
   if (pprof_endpoint::has_path(r.path)) return pprof_.serve({.id = id, .asked = r, .foreign_origin = foreign_origin});
   if (!health_endpoint::has_path(r.path) && r.path != "/version" && r.path != "/metrics" && r.path != "/debug/vars")
-    return say(404, std::string("unknown path; this port serves ") + (options_.only_metrics ? "" : "/v3, ") +
-                        "/health, /livez, /readyz, /version, /metrics, /debug/vars and /debug/pprof\n");
+    return say(404, std::format("unknown path; this port serves {}/health, /livez, /readyz, /version, /metrics, "
+                                "/debug/vars and /debug/pprof\n",
+                                options_.only_metrics ? "" : "/v3, "));
   if (!r.is_read()) return say(405, "this path accepts only GET\n");
   if (r.path == "/version") // the body is etcd's; the header is wire::own_server_header
     return client_.respond(id, {200, "application/json", version_text(options_.etcd), {"Server", "quorumd"}});

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <format>
 #include <fstream>
 #include <iterator>
 #include <optional>
@@ -81,8 +82,7 @@ pprof_target timed(client::profile_kind what, std::string_view query, std::chron
   if (const auto given = uri::values_of(query, "seconds"); !given.empty()) {
     const std::uint32_t n = parse_number<std::uint32_t>(given.front()).value_or(0);
     if (n < 1 || n > pprof_seconds_max.count())
-      return page_of(400,
-                     "seconds must be a whole number from 1 to " + std::to_string(pprof_seconds_max.count()) + "\n");
+      return page_of(400, std::format("seconds must be a whole number from 1 to {}\n", pprof_seconds_max.count()));
     length = std::chrono::seconds(n);
   }
   return {.profile = client::profile_request{.kind = what, .length = length}, .page = {}};
@@ -124,7 +124,7 @@ pprof_target pprof_target_of(std::string_view path, std::string_view query) {
   const auto absent = std::find_if(absent_profiles.begin(), absent_profiles.end(),
                                    [&](const absent_profile& a) { return a.name == name; });
   const std::string why = absent != absent_profiles.end() ? std::string(absent->why) + "\n" : std::string();
-  return page_of(404, why + "/debug/pprof/ has only profile, heap, cmdline and symbol\n");
+  return page_of(404, std::format("{}/debug/pprof/ has only profile, heap, cmdline and symbol\n", why));
 }
 
 pprof_page pprof_is_off() {

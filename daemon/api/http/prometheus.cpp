@@ -75,8 +75,7 @@ std::string labels(std::string_view of, std::string_view le = {}) {
 }
 
 void describe(std::string& out, const std::string& name, std::string_view type, std::string_view of) {
-  out += "# HELP " + name + " What quorumd calls " + std::string(of) + ".\n# TYPE " + name + " " + std::string(type) +
-         "\n";
+  out += std::format("# HELP {} What quorumd calls {}.\n# TYPE {} {}\n", name, of, name, type);
 }
 
 struct shown_as {
@@ -99,10 +98,10 @@ shown_as form_of(metric_unit u) {
 
 void append(std::string& out, const std::string& name, const shown_as& form, const client::distribution& d) {
   for (const std::uint64_t bound : form.bounds)
-    out += name + "_bucket" + labels(d.of, form.number(bound)) + " " + plain(d.values.count_up_to(bound)) + "\n";
-  out += name + "_bucket" + labels(d.of, "+Inf") + " " + plain(d.values.count()) + "\n";
-  out += name + "_sum" + labels(d.of) + " " + form.number(d.values.sum()) + "\n";
-  out += name + "_count" + labels(d.of) + " " + plain(d.values.count()) + "\n";
+    out += std::format("{}_bucket{} {}\n", name, labels(d.of, form.number(bound)), plain(d.values.count_up_to(bound)));
+  out += std::format("{}_bucket{} {}\n", name, labels(d.of, "+Inf"), plain(d.values.count()));
+  out += std::format("{}_sum{} {}\n", name, labels(d.of), form.number(d.values.sum()));
+  out += std::format("{}_count{} {}\n", name, labels(d.of), plain(d.values.count()));
 }
 
 void append(std::string& out, const client::reading& r, bool first) {
@@ -111,8 +110,8 @@ void append(std::string& out, const client::reading& r, bool first) {
   std::string name = metric_name(time ? r.name.substr(0, r.name.size() - 3) + "_seconds" : r.name);
   if (grows) name += "_total";
   if (first) describe(out, name, grows ? "counter" : "gauge", r.name);
-  out += name + (r.name == "condition" ? condition_labels(r.of) : labels(r.of)) + " " +
-         (time ? prometheus_seconds(r.value) : plain(r.value)) + "\n";
+  out += std::format("{}{} {}\n", name, r.name == "condition" ? condition_labels(r.of) : labels(r.of),
+                     time ? prometheus_seconds(r.value) : plain(r.value));
 }
 
 } // namespace
@@ -123,8 +122,9 @@ std::string prometheus_seconds(std::uint64_t ns) {
 
 std::string prometheus_text(const client::metrics_reply& m) {
   std::string out;
-  out += "# HELP quorumd_up_seconds Since the node was started.\n# TYPE quorumd_up_seconds gauge\nquorumd_up_seconds " +
-         prometheus_seconds(static_cast<std::uint64_t>(m.up.count()) * 1'000'000) + "\n";
+  out += std::format(
+      "# HELP quorumd_up_seconds Since the node was started.\n# TYPE quorumd_up_seconds gauge\nquorumd_up_seconds {}\n",
+      prometheus_seconds(static_cast<std::uint64_t>(m.up.count()) * 1'000'000));
   // Prometheus wants all series of one name together.
   for (std::size_t i = 0; i < m.distributions.size(); ++i) {
     const client::distribution& d = m.distributions[i];

@@ -7,6 +7,7 @@
 #include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
 
+#include <format>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -63,7 +64,8 @@ objection objection_to(const client::keyspace_request& r, service& s) {
                   .user = o.own->name,
                   .from = o.own->from,
                   .missing = "the level all"});
-  return {request_errc::refused, o.own->name + " needs the level all in admin.users or admin.groups for this"};
+  return {request_errc::refused,
+          std::format("{} needs the level all in admin.users or admin.groups for this", o.own->name)};
 }
 
 /// False: the request was refused.

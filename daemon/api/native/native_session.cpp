@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <cstring>
+#include <format>
 #include <string>
 #include <utility>
 #include <variant>
@@ -138,8 +139,8 @@ bool native_session::take_frames() {
     const auto frame = reader_.next();
     if (!frame && frame.error().code() == wire::codec_errc::frame_too_large) {
       if (reader_.front().size() < wire::frame_reader::front_bytes) return true; // the request's id has not arrived yet
-      if (refuse_too_large("the request is larger than limits.request_bytes_max, which is " +
-                           std::to_string(the_service().options().request_bytes_max) + " bytes"))
+      if (refuse_too_large(std::format("the request is larger than limits.request_bytes_max, which is {} bytes",
+                                       the_service().options().request_bytes_max)))
         continue;
     }
     if (!frame) {

@@ -3,6 +3,8 @@
 #include "daemon/node/keyspace/keyspace.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
+#include <format>
+
 namespace quorumd::api {
 
 void access_control::examine(const node::credentials_ref& by) {
@@ -31,7 +33,7 @@ bool access_control::is_within_level(std::uint64_t id, const kv::any_request& wh
   r.missing = kv::decide(kv::admin_level::operate, what) ? "the level operate" : "the level all";
   session_.node.audit(r);
   session_.protocol->refuse(id, node::request_errc::refused,
-                            r.user + " needs " + r.missing + " in admin.users or admin.groups for this");
+                            std::format("{} needs {} in admin.users or admin.groups for this", r.user, r.missing));
   return false;
 }
 

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <format>
 #include <string>
 #include <utility>
 
@@ -79,9 +80,10 @@ bool service::is_good(std::uint64_t id, const kv::command& c, const kv::session_
   if (auto numbers = kv::validate(call); !numbers) return refuse(numbers.error());
   if (auto valid = kv::validate(c, {session_.options.request_bytes_max, session_.options.txn_operations_max}); !valid) {
     if (valid.error().code() != kv::errc::request_too_large) return refuse(valid.error());
-    return refuse(node::request_errc::too_large,
-                  "the request's keys and values are larger than limits.request_bytes_max, which is " +
-                      std::to_string(session_.options.request_bytes_max) + " bytes");
+    return refuse(
+        node::request_errc::too_large,
+        std::format("the request's keys and values are larger than limits.request_bytes_max, which is {} bytes",
+                    session_.options.request_bytes_max));
   }
   if (auto fits = kv::check_encodable(c, call, by); !fits) return refuse(fits.error());
   return rights_.is_within_level(id, &c);

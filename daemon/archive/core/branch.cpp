@@ -3,6 +3,7 @@
 #include "consensus/types/invariant.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -34,7 +35,7 @@ std::string branch::gap_text() const {
   case gap_cause::other_cluster:
     return "the cluster was restored or replaced";
   case gap_cause::log_dropped:
-    return "the archive fell behind, and " + member_ + " has dropped that part of its log";
+    return std::format("the archive fell behind, and {} has dropped that part of its log", member_);
   case gap_cause::undated_writes:
     return "writes were made while the members' clocks disagreed";
   case gap_cause::clock_set_back:

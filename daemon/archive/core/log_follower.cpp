@@ -4,6 +4,7 @@
 #include "daemon/kv/version.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -86,7 +87,7 @@ action log_follower::take(answer a) {
     own().seal_stored();
     const object_name& snapshot = own().base().sealed().value();
     context_.archived_ms = snapshot.at_ms;
-    context_.reports.say("stored the snapshot " + own().history() + '/' + snapshot.name());
+    context_.reports.say(std::format("stored the snapshot {}/{}", own().history(), snapshot.name()));
     return offer_head();
   }
   case state::comparing_head: {
@@ -130,9 +131,11 @@ action log_follower::attach(const history_search& done) {
   const attachment& at = done.found();
   reporter& reports = context_.reports;
   if (context_.current)
-    reports.say("the archive has a gap after " + coro::utc_text(own().tail().stored().at_ms) + ": " + own().gap_text());
-  reports.say("history " + at.history +
-              (at.continues ? " continues after " + coro::utc_text(at.end.at_ms) : " begins a chain with a snapshot"));
+    reports.say(std::format("the archive has a gap after {}: {}", coro::utc_text(own().tail().stored().at_ms),
+                            own().gap_text()));
+  reports.say(std::format("history {}{}", at.history,
+                          at.continues ? std::format(" continues after {}", coro::utc_text(at.end.at_ms))
+                                       : " begins a chain with a snapshot"));
   if (!at.has_log) reports.say("a HotStuff cluster is archived by snapshots alone");
   context_.current = std::make_shared<branch>(at, hash_of_keys(context_.options.recipients));
   return begin_pass();
@@ -140,7 +143,7 @@ action log_follower::attach(const history_search& done) {
 
 /// Without this last request, the cluster would never hear of an archiver that is refused at every start.
 action log_follower::report_refusal(failure why) {
-  store_failure_ = "the archiver has ended: " + why.text;
+  store_failure_ = std::format("the archiver has ended: {}", why.text);
   refusal_ = std::move(why);
   return await(state_, act::ask{});
 }

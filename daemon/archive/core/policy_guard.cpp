@@ -4,6 +4,7 @@
 #include "consensus/types/invariant.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -15,13 +16,13 @@ failure refusal(std::string text) {
 
 std::string age_text(std::chrono::milliseconds age) {
   const auto days = std::chrono::floor<std::chrono::days>(age);
-  return days == age ? std::to_string(days.count()) + 'd' : config::format_duration(age);
+  return days == age ? std::format("{}d", days.count()) : config::format_duration(age);
 }
 
 } // namespace
 
 std::string retention_text(std::chrono::milliseconds keep) {
-  return keep == for_ever ? "for ever" : "for " + age_text(keep);
+  return keep == for_ever ? "for ever" : std::format("for {}", age_text(keep));
 }
 
 result<> policy_guard::admit(const precedent& before, std::string cluster_name) {
@@ -56,17 +57,18 @@ result<> policy_guard::follow(const policy& recorded) {
   const auto is_dropped = [this](const age_key& key) { return !std::ranges::binary_search(own_->recipients, key); };
   const auto dropped = std::ranges::find_if(recorded.recipients, is_dropped);
   if (dropped != recorded.recipients.end() && !(is_starting_ && options_.drops_recipients))
-    return refusal("the archive is encrypted to " + recipient_text(*dropped) + ", and this archiver " +
-                   (own_->recipients.empty() ? "would write plain text into it" : "lacks that key") +
-                   ". Add the key with --encrypt-to, or start with --drop-recipients");
+    return refusal(std::format("the archive is encrypted to {}, and this archiver {}. Add the key with --encrypt-to, "
+                               "or start with --drop-recipients",
+                               recipient_text(*dropped),
+                               own_->recipients.empty() ? "would write plain text into it" : "lacks that key"));
 
   own_->keep = options_.keep.value_or(recorded.keep);
   if (own_->keep >= recorded.keep) return {};
   if (!is_starting_) own_->keep = recorded.keep;
   if (!is_starting_ || options_.shortens_retention) return {};
-  return refusal("the archive keeps its restore points " + retention_text(recorded.keep) +
-                 ", and --keep would remove those older than " + age_text(own_->keep) +
-                 ". Leave --keep out, or add --shorten-retention");
+  return refusal(std::format("the archive keeps its restore points {}, and --keep would remove those older than {}. "
+                             "Leave --keep out, or add --shorten-retention",
+                             retention_text(recorded.keep), age_text(own_->keep)));
 }
 
 void policy_guard::record_stored() {

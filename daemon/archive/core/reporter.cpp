@@ -3,6 +3,7 @@
 #include "coro/utc.hpp"
 
 #include <chrono>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -26,14 +27,14 @@ std::string text_of(duty work) {
 
 void reporter::tell(duty work, const result<>& outcome, coro::time_point now, std::uint64_t archived_ms) {
   if (outcome) {
-    if (failing_.erase(work) != 0) say(text_of(work) + " works again");
+    if (failing_.erase(work) != 0) say(std::format("{} works again", text_of(work)));
     return;
   }
   ongoing_failure& f = failing_[work];
-  f.text = text_of(work) + " fails, and is retried: " + outcome.error().text;
+  f.text = std::format("{} fails, and is retried: {}", text_of(work), outcome.error().text);
   if (now < f.due) return;
   f.due = now + std::chrono::minutes(1);
-  say(f.text + (archived_ms == 0 ? "" : ". The last good time is " + coro::utc_text(archived_ms)));
+  say(f.text + (archived_ms == 0 ? "" : std::format(". The last good time is {}", coro::utc_text(archived_ms))));
 }
 
 std::string reporter::failure_of(duty work) const {

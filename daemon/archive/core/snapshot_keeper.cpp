@@ -3,6 +3,7 @@
 #include "coro/utc.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -19,17 +20,16 @@ std::string removal_text(const std::string& history, std::vector<object_name> ex
   if (expired.empty()) return {};
   const auto count = [&](object_name::kind kind, const std::string& noun) {
     const auto n = std::ranges::count(expired, kind, &object_name::is);
-    return std::to_string(n) + ' ' + noun + (n == 1 ? "" : "s");
+    return std::format("{} {}{}", n, noun, n == 1 ? "" : "s");
   };
-  return "removing " + count(object_name::kind::snapshot, "snapshot") + " and " +
-         count(object_name::kind::piece, "piece") + " of history " + history + ", from " +
-         coro::utc_text(expired.front().at_ms) + " to " + coro::utc_text(expired.back().at_ms) +
-         ": the archive keeps its restore points " + retention_text(keep);
+  return std::format("removing {} and {} of history {}, from {} to {}: the archive keeps its restore points {}",
+                     count(object_name::kind::snapshot, "snapshot"), count(object_name::kind::piece, "piece"), history,
+                     coro::utc_text(expired.front().at_ms), coro::utc_text(expired.back().at_ms), retention_text(keep));
 }
 
 std::string policy_text(const std::string& history, const policy& p) {
-  std::string text = "history " + history + " keeps its restore points " + retention_text(p.keep) +
-                     (p.recipients.empty() ? ", in plain text" : ", encrypted to");
+  std::string text = std::format("history {} keeps its restore points {}{}", history, retention_text(p.keep),
+                                 p.recipients.empty() ? ", in plain text" : ", encrypted to");
   for (const age_key& key : p.recipients) text += ' ' + recipient_text(key);
   return text;
 }

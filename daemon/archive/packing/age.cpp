@@ -5,6 +5,7 @@
 #include "daemon/archive/packing/age_text.hpp"
 
 #include <algorithm>
+#include <format>
 #include <sodium.h>
 
 namespace quorumd::archive {
@@ -122,12 +123,12 @@ age_encryptor::age_encryptor(const age_keys& recipients, std::string& out)
     const std::string share = public_of(raw(secret));
     const auto key = wrapping_key(raw(secret), to.data(), share + std::string(to.begin(), to.end()));
     QUORUMD_INVARIANT(key.has_value(), "recipients are checked when they are read");
-    header += "-> " + std::string(key_type) + ' ' + to_base64(share, base64_form::unpadded) + '\n' +
-              to_base64(sealed(*key, file_key), base64_form::unpadded) + '\n';
+    header += std::format("-> {} {}\n{}\n", key_type, to_base64(share, base64_form::unpadded),
+                          to_base64(sealed(*key, file_key), base64_form::unpadded));
   }
   header += "---";
   const std::string salt = random_bytes(salt_bytes);
-  out_ += header + ' ' + header_mac(file_key, header) + '\n' + salt;
+  out_ += std::format("{} {}\n{}", header, header_mac(file_key, header), salt);
   key_ = hkdf(file_key, salt, "payload");
 }
 

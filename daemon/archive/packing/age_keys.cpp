@@ -5,6 +5,7 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_split.h>
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <sodium.h>
 
@@ -65,18 +66,19 @@ bool has_secret_key(const std::string& argument) {
 /// No error quotes the file, which may hold a secret.
 result<> read_key_file(const std::string& path, std::string_view prefix, const std::string& wanted, age_keys& into) {
   if (has_secret_key(path))
-    return misused("a secret key does not belong on the command line. Expected the name of a file with " + wanted);
+    return misused(
+        std::format("a secret key does not belong on the command line. Expected the name of a file with {}", wanted));
   const auto text = coro::read_text_file(path, key_file_bytes_max);
-  if (!text) return misused(path + ": " + text.error().message() + ". Expected a file with " + wanted);
+  if (!text) return misused(std::format("{}: {}. Expected a file with {}", path, text.error().message(), wanted));
   const std::size_t before = into.size();
   for (const auto whole : absl::StrSplit(*text, '\n')) {
     const std::string line(absl::StripAsciiWhitespace(whole));
     if (line.empty() || line.front() == '#') continue;
     const auto key = decode_key(line, prefix);
-    if (!key) return misused(path + " has a line that is not " + wanted);
+    if (!key) return misused(std::format("{} has a line that is not {}", path, wanted));
     into.push_back(*key);
   }
-  return into.size() != before ? result<>() : misused(path + " lacks " + wanted);
+  return into.size() != before ? result<>() : misused(std::format("{} lacks {}", path, wanted));
 }
 
 } // namespace
@@ -89,7 +91,7 @@ result<age_keys> read_recipients(std::span<const std::string> texts) {
     if (const auto key = decode_key(text, public_prefix))
       all.push_back(*key);
     else if (text.starts_with("age1") && text.find_first_of("./") == std::string::npos && !has_secret_key(text))
-      return misused(text + " is not " + wanted);
+      return misused(std::format("{} is not {}", text, wanted));
     else if (auto read = read_key_file(text, public_prefix, wanted, all); !read)
       return read.error();
   }

@@ -4,6 +4,8 @@
 
 #include <zstd.h>
 
+#include <format>
+
 namespace quorumd::archive {
 
 packer::packer(const age_keys& recipients)
@@ -52,7 +54,7 @@ result<> unpacker::expand(std::string_view bytes) {
   for (ZSTD_inBuffer in{bytes.data(), bytes.size(), 0}; in.pos != in.size;) {
     ZSTD_outBuffer out{buffer_.data(), buffer_.size(), 0};
     const std::size_t left = ZSTD_decompressStream(zstd_, &out, &in);
-    if (ZSTD_isError(left) != 0) return damaged(std::string("it is damaged: ") + ZSTD_getErrorName(left));
+    if (ZSTD_isError(left) != 0) return damaged(std::format("it is damaged: {}", ZSTD_getErrorName(left)));
     is_whole_ = left == 0;
     if (auto taken = sink_({buffer_.data(), out.pos}); !taken) return taken;
   }

@@ -5,6 +5,7 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_split.h>
 #include <algorithm>
+#include <format>
 #include <unistd.h>
 
 namespace quorumd::archive {
@@ -79,7 +80,7 @@ std::string aws_settings::in_profile(const std::string& name) const {
 }
 
 std::string aws_host(const std::string& service, const std::string& region) {
-  return service + '.' + region + (region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com");
+  return std::format("{}.{}{}", service, region, region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com");
 }
 
 std::string first_given(std::initializer_list<std::string> all) {

@@ -1,12 +1,14 @@
 #include "daemon/archive/stores/http_client.hpp"
 
+#include <format>
+
 namespace quorumd::archive {
 
 result<std::unique_ptr<http_client>> http_client::open(http_context with, http_route route) {
   std::shared_ptr<const tls::live_context> secure;
   if (route.url.server.scheme == coro::scheme::tls) {
     auto read = tls::context::load({.authorities = route.authorities, .peer_certificate = tls::demand::required});
-    if (!read) return misused("S3: " + read.error().what());
+    if (!read) return misused(std::format("S3: {}", read.error().what()));
     secure = std::make_shared<tls::live_context>(std::move(*read));
   }
   return std::make_unique<http_client>(with, std::move(route), secure);
@@ -21,10 +23,11 @@ http_client::http_client(http_context with, http_route route, const std::shared_
 failure http_client::failure_of(const boost::system::error_code& why) const {
   std::optional<http_refusal> refusal;
   if (const auto status = tunnel_status_of(why)) refusal = http_refusal{*status};
-  return unavailable(coro::to_string(url().server) +
-                         (route_.proxy ? " through the proxy " + coro::to_string(route_.proxy->server) : "") + ": " +
-                         why.message(),
-                     refusal);
+  return unavailable(
+      std::format("{}{}: {}", coro::to_string(url().server),
+                  route_.proxy ? std::format(" through the proxy {}", coro::to_string(route_.proxy->server)) : "",
+                  why.message()),
+      refusal);
 }
 
 coro::task<result<http_response>> http_client::exchange(http_request request) {

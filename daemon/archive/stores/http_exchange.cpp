@@ -6,6 +6,8 @@
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 
+#include <format>
+
 namespace quorumd::archive {
 
 namespace {
@@ -15,9 +17,9 @@ namespace http = boost::beast::http;
 constexpr std::size_t response_bytes_max = std::size_t{16} * 1024 * 1024;
 
 std::string head_text(const http_request& r) {
-  std::string head = r.method + ' ' + r.target + " HTTP/1.1\r\n";
-  for (const auto& [name, value] : r.headers) head += name + ": " + value + "\r\n";
-  if (r.method == "PUT" || r.method == "POST") head += "content-length: " + std::to_string(r.body.size()) + "\r\n";
+  std::string head = std::format("{} {} HTTP/1.1\r\n", r.method, r.target);
+  for (const auto& [name, value] : r.headers) head += std::format("{}: {}\r\n", name, value);
+  if (r.method == "PUT" || r.method == "POST") head += std::format("content-length: {}\r\n", r.body.size());
   return head + "\r\n";
 }
 

@@ -57,7 +57,8 @@ bool is_loopback_host(const std::string& host) {
 
 std::string query_text(const std::map<std::string, std::string>& fields) {
   std::string text;
-  for (const auto& [name, value] : fields) text += (text.empty() ? "" : "&") + name + '=' + uri::encoded(value);
+  for (const auto& [name, value] : fields)
+    text += std::format("{}{}={}", text.empty() ? "" : "&", name, uri::encoded(value));
   return text;
 }
 

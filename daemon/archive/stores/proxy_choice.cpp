@@ -5,6 +5,8 @@
 #include <boost/asio/ip/network_v4.hpp>
 #include <boost/asio/ip/network_v6.hpp>
 
+#include <format>
+
 namespace quorumd::archive {
 
 namespace {
@@ -51,8 +53,9 @@ result<std::optional<http_url>> choose_proxy(const coro::endpoint& server, const
   const auto proxy = parse_http_url(given, coro::scheme::plain);
   // The message omits the value, which may have a password.
   if (!proxy || proxy->server.scheme != coro::scheme::plain || proxy->path != "/")
-    return misused(name + " must be http://[USER:PASSWORD@]HOST[:PORT]. For a direct connection, add " + server.host +
-                   " to NO_PROXY");
+    return misused(
+        std::format("{} must be http://[USER:PASSWORD@]HOST[:PORT]. For a direct connection, add {} to NO_PROXY", name,
+                    server.host));
   return proxy;
 }
 

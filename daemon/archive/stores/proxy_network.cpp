@@ -2,6 +2,8 @@
 
 #include "consensus/types/base64.hpp"
 
+#include <format>
+
 namespace quorumd::archive {
 
 namespace {
@@ -12,8 +14,8 @@ class tunnel_refusals final : public boost::system::error_category {
   [[nodiscard]] const char* name() const noexcept override { return "proxy"; }
   [[nodiscard]] bool failed(int /*status*/) const noexcept override { return true; }
   [[nodiscard]] std::string message(int status) const override {
-    return "the proxy refuses the tunnel with status " + std::to_string(status) +
-           (status == 407 ? ". Check the user and password in HTTPS_PROXY" : "");
+    return std::format("the proxy refuses the tunnel with status {}{}", status,
+                       status == 407 ? ". Check the user and password in HTTPS_PROXY" : "");
   }
 };
 
@@ -32,7 +34,7 @@ std::optional<unsigned> tunnel_status_of(const boost::system::error_code& why) {
 http_headers proxy_network::proxy_headers() const {
   if (proxy_.user_info.empty()) return {};
   const bool has_password = proxy_.user_info.contains(':');
-  return {{"proxy-authorization", "Basic " + to_base64(proxy_.user_info + (has_password ? "" : ":"))}};
+  return {{"proxy-authorization", std::format("Basic {}", to_base64(proxy_.user_info + (has_password ? "" : ":")))}};
 }
 
 coro::task<boost::system::result<std::unique_ptr<coro::stream>>>

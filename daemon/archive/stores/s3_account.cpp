@@ -5,6 +5,8 @@
 
 #include <absl/strings/str_split.h>
 
+#include <format>
+
 namespace quorumd::archive {
 
 namespace {
@@ -29,7 +31,7 @@ result<s3_location> locate_s3(const std::string& url, const s3_options& given, c
   const auto parts = uri::parse(url);
   const std::string bucket(parts ? parts->authority : "");
   if (bucket.empty() || uri::encoded(bucket) != bucket)
-    return misused(url + " names no bucket. Expected s3://BUCKET/PREFIX");
+    return misused(std::format("{} names no bucket. Expected s3://BUCKET/PREFIX", url));
   s3_location at;
   for (const auto step : absl::StrSplit(std::string(parts->path), '/', absl::SkipEmpty()))
     at.prefix += std::string(step) + '/';

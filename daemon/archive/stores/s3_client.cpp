@@ -4,6 +4,8 @@
 #include "daemon/archive/stores/credentials/open_credentials.hpp"
 #include "daemon/archive/stores/xml.hpp"
 
+#include <format>
+
 namespace quorumd::archive {
 
 namespace {
@@ -72,8 +74,8 @@ coro::task<s3_client::attempt> s3_client::try_once(const s3_request* r) {
   if (fault == s3_fault::stale_credentials) credentials_->refused(*by);
   const bool is_missing = error.code == "NoSuchKey" || error.code == "NoSuchUpload";
   const failure why{is_missing ? failure::kind::missing : failure::kind::unavailable,
-                    r->method + ' ' + at_.route.url.host() + at_.root + r->key + ": " + error.text +
-                        (answer->status / 100 == 3 ? " Check --s3-region" : "")};
+                    std::format("{} {}{}{}: {}{}", r->method, at_.route.url.host(), at_.root, r->key, error.text,
+                                answer->status / 100 == 3 ? " Check --s3-region" : "")};
   co_return attempt{why, fault, answer->retry_after};
 }
 

@@ -8,6 +8,8 @@
 
 #include <absl/strings/str_split.h>
 
+#include <format>
+
 namespace quorumd::archive {
 
 namespace {
@@ -30,21 +32,21 @@ http_request signed_request(const s3_request& r, const s3_location& at, const s3
   http_request out{r.method, path + (query.empty() ? "" : "?") + query, r.headers, r.body};
   out.headers.insert({{"host", at.route.url.host()}, {"x-amz-content-sha256", body_hash}, {"x-amz-date", now}});
   if (!by.token.empty()) out.headers["x-amz-security-token"] = by.token;
-  std::string canonical = r.method + '\n' + path + '\n' + query + '\n';
+  std::string canonical = std::format("{}\n{}\n{}\n", r.method, path, query);
   std::string names;
   for (const auto& [name, value] : out.headers) {
-    canonical += name + ':' + value + '\n';
+    canonical += std::format("{}:{}\n", name, value);
     names += (names.empty() ? "" : ";") + name;
   }
-  canonical += '\n' + names + '\n' + body_hash;
+  canonical += std::format("\n{}\n{}", names, body_hash);
 
-  const std::string scope = now.substr(0, 8) + '/' + at.region + "/s3/aws4_request";
+  const std::string scope = std::format("{}/{}/s3/aws4_request", now.substr(0, 8), at.region);
   std::string key = "AWS4" + by.secret;
   for (const auto step : absl::StrSplit(scope, '/')) key = hmac_sha256(key, std::string(step));
   const std::string signature =
-      hmac_sha256(key, "AWS4-HMAC-SHA256\n" + now + '\n' + scope + '\n' + sha256_hex(canonical));
-  out.headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + by.id + '/' + scope + ", SignedHeaders=" + names +
-                                 ", Signature=" + hex_of_bytes(signature);
+      hmac_sha256(key, std::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", now, scope, sha256_hex(canonical)));
+  out.headers["authorization"] = std::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}", by.id,
+                                             scope, names, hex_of_bytes(signature));
   return out;
 }
 

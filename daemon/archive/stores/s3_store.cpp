@@ -5,6 +5,7 @@
 #include "wire/uri/uri.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -69,7 +70,7 @@ coro::task<result<>> s3_store::list(std::string folder, std::string after, visit
 
 coro::task<result<std::string>> s3_store::read(std::string name, std::uint64_t offset) {
   s3_request r{.method = "GET", .key = at_.prefix + name};
-  r.headers["range"] = "bytes=" + std::to_string(offset) + '-' + std::to_string(offset + part_bytes - 1);
+  r.headers["range"] = std::format("bytes={}-{}", offset, offset + part_bytes - 1);
   auto answer = co_await client_->call(std::move(r));
   if (!answer) co_return answer.error();
   if (answer->status == 416) co_return std::string();
@@ -110,8 +111,7 @@ coro::task<result<>> s3_store::begin_upload(upload* to) {
 coro::task<result<>> s3_store::complete_upload(const upload* to, std::string_view last_part) {
   std::string parts = "<CompleteMultipartUpload>";
   for (std::size_t number = 0; const std::string& etag : to->parts)
-    parts +=
-        "<Part><PartNumber>" + std::to_string(++number) + "</PartNumber><ETag>" + xml_escaped(etag) + "</ETag></Part>";
+    parts += std::format("<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>", ++number, xml_escaped(etag));
   parts += "</CompleteMultipartUpload>";
   const s3_request r{.method = "POST", .key = at_.prefix + to->name, .query = {{"uploadId", to->id}}, .body = parts};
   const auto ended = co_await ask(r);

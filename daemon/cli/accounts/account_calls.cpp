@@ -7,6 +7,7 @@
 #include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -52,11 +53,11 @@ result<const account_action*> find_action(const invocation& in, const std::vecto
   const auto found =
       std::find_if(all.begin(), all.end(), [&](const auto& a) { return a.name == word || a.also == word; });
   if (found == all.end()) return no_such_action(in.command(), word);
-  const std::string name = std::string(in.command().name) + " " + std::string(found->name) + ": ";
+  const std::string name = std::format("{} {}: ", in.command().name, found->name);
   const std::size_t given = in.argument_count() - 1;
   if (given > found->arguments.size())
-    return usage(name + shown(in.argument(found->arguments.size() + 1)) + " is one argument too many");
-  if (given < found->arguments.size()) return usage(name + std::string(found->arguments[given]) + " is missing");
+    return usage(std::format("{}{} is one argument too many", name, shown(in.argument(found->arguments.size() + 1))));
+  if (given < found->arguments.size()) return usage(std::format("{}{} is missing", name, found->arguments[given]));
   return &*found;
 }
 

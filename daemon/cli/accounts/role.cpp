@@ -4,6 +4,7 @@
 #include "daemon/cli/framework/views/permission_text.hpp"
 #include "daemon/kv/key_ranges.hpp"
 
+#include <format>
 #include <optional>
 #include <string>
 #include <utility>
@@ -59,19 +60,21 @@ result<permitted_range> range_of(const invocation& in, const std::string& key) {
 
 int run_grant_permission(const invocation& in) {
   const auto type = type_named(in.argument(2));
-  if (!type) return complain(usage("role grant: expected read, write or readwrite, not " + shown(in.argument(2))));
+  if (!type)
+    return complain(usage(std::format("role grant: expected read, write or readwrite, not {}", shown(in.argument(2)))));
   const std::string& key = in.argument(3);
   const auto range = range_of(in, key);
   if (range.has_error()) return complain(range.error());
   if (in.has("prefix") && !key.empty() && !key.ends_with('/'))
-    remark("this covers " + shown(key + "…") + " too, whatever follows; a prefix that ends with / covers one folder");
+    remark(std::format("this covers {} too, whatever follows; a prefix that ends with / covers one folder",
+                       shown(key + "…")));
   const std::string& role = in.argument(1);
   const kv::permission what{.type = *type, .key = range->key, .range_end = range->end};
   if (is_unspecific_range(range->key, range->end) && should_ask(in) &&
-      declines("KEY names nothing in particular, as after an empty variable. Let role " + shown(role) + " " +
-               in.argument(2) + " " + range_text(what) + "?"))
+      declines(std::format("KEY names nothing in particular, as after an empty variable. Let role {} {} {}?",
+                           shown(role), in.argument(2), range_text(what))))
     return config::exit_code::absent;
-  const std::string said = "Role " + shown(role) + " may " + in.argument(2) + " " + range_text(what);
+  const std::string said = std::format("Role {} may {} {}", shown(role), in.argument(2), range_text(what));
   return run_client(in,
                     [&](command_context& s) { return change_accounts(&s, {kv::grant_permission{role, what}}, said); });
 }
@@ -90,7 +93,7 @@ int run_role(const invocation& in) {
   const std::string_view action = (*found)->name;
   const bool has_range = in.has("prefix") || in.has("range-end") || in.has("from-key");
   if (has_range && action != "grant" && action != "revoke")
-    return complain(usage("role " + std::string(action) + ": ranges are for 'role grant' and 'role revoke'"));
+    return complain(usage(std::format("role {}: ranges are for 'role grant' and 'role revoke'", action)));
   if (action == "list")
     return run_client(
         in, [](command_context& s) { return ask_accounts(&s, {.what = kv::auth_question::kind::roles}, names_text); });
@@ -103,12 +106,12 @@ int run_role(const invocation& in) {
   const auto change = [&](auto what, const std::string& said) {
     return run_client(in, [&](command_context& s) { return change_accounts(&s, {what}, said); });
   };
-  if (action == "add") return change(kv::add_role{name}, "Role " + shown(name) + " was added");
-  if (action == "delete") return change(kv::delete_role{name}, "Role " + shown(name) + " was deleted");
+  if (action == "add") return change(kv::add_role{name}, std::format("Role {} was added", shown(name)));
+  if (action == "delete") return change(kv::delete_role{name}, std::format("Role {} was deleted", shown(name)));
   const auto range = range_of(in, in.argument(2));
   if (range.has_error()) return complain(range.error());
   return change(kv::revoke_permission{.role = name, .key = range->key, .range_end = range->end},
-                "The permission of role " + shown(name) + " was revoked");
+                std::format("The permission of role {} was revoked", shown(name)));
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/cli/framework/terminal/password_input.hpp"
 
+#include <format>
 #include <string>
 #include <utility>
 
@@ -22,8 +23,9 @@ int run_with_password(const invocation& in, client::password_use what) {
                           "with 'user add NAME --no-password'"));
   named_user u = parse_user(in.argument(1));
   if (u.password.contains(':'))
-    remark("the name ends at the first colon, so the user is " + shown(u.name) +
-           ", and the rest is its password. For a name with colons, use 'user add NAME --no-password'");
+    remark(std::format("the name ends at the first colon, so the user is {}, and the rest is its password. For a name "
+                       "with colons, use 'user add NAME --no-password'",
+                       shown(u.name)));
   if (!u.has_password) {
     auto password = read_new_password(u.name);
     if (password.has_error()) return complain(password.error());
@@ -32,7 +34,7 @@ int run_with_password(const invocation& in, client::password_use what) {
   if (u.password.empty())
     return complain(usage("user: the password is empty. For a user with a certificate, use 'user add --no-password'"));
   const bool adds = what == client::password_use::add_user;
-  const std::string said = adds ? "User " + shown(u.name) + " was added" : "The password was changed";
+  const std::string said = adds ? std::format("User {} was added", shown(u.name)) : "The password was changed";
   return run_client(in, [&](command_context& s) { return send_password(&s, &u, what, said); });
 }
 
@@ -63,13 +65,15 @@ int run_user(const invocation& in) {
   const auto change = [&](auto what, const std::string& said) {
     return run_client(in, [&](command_context& s) { return change_accounts(&s, {what}, said); });
   };
-  if (action == "add") return change(kv::add_user{.name = name, .password = {}}, "User " + shown(name) + " was added");
-  if (action == "delete") return change(kv::delete_user{name}, "User " + shown(name) + " was deleted");
+  if (action == "add")
+    return change(kv::add_user{.name = name, .password = {}}, std::format("User {} was added", shown(name)));
+  if (action == "delete") return change(kv::delete_user{name}, std::format("User {} was deleted", shown(name)));
   const std::string& role = in.argument(2);
   if (action == "grant")
-    return change(kv::grant_role{.user = name, .role = role}, "User " + shown(name) + " has role " + shown(role));
+    return change(kv::grant_role{.user = name, .role = role},
+                  std::format("User {} has role {}", shown(name), shown(role)));
   return change(kv::revoke_role{.user = name, .role = role},
-                "User " + shown(name) + " no longer has role " + shown(role));
+                std::format("User {} no longer has role {}", shown(name), shown(role)));
 }
 
 } // namespace

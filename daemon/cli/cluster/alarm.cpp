@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <format>
 #include <string_view>
 #include <vector>
 
@@ -27,7 +28,7 @@ coro::task<int> list_alarms(command_context* s) {
   std::vector<std::string> silent;
   for (const client::status_row& r : *rows)
     if (!r.error.empty()) silent.push_back(r.name);
-  if (!silent.empty()) remark("no answer from " + listed(silent) + ", so alarms may be missing");
+  if (!silent.empty()) remark(std::format("no answer from {}, so alarms may be missing", listed(silent)));
   co_return code;
 }
 

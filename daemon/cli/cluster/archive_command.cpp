@@ -60,8 +60,8 @@ int run_archiver(const invocation& in) {
   // `snapshot save --keep 14` counts backups, and so do other programs.
   if (const std::string keep = in.text("keep");
       in.has("keep") && is_bare_number(keep) && o.keep < std::chrono::hours(1))
-    return complain(
-        usage("archive run: --keep takes a time, and no number of backups. Add a unit, as in --keep " + keep + "d"));
+    return complain(usage(
+        std::format("archive run: --keep takes a time, and no number of backups. Add a unit, as in --keep {}d", keep)));
   if (o.shortens_retention && !in.has("keep")) return complain(usage("archive run: --shorten-retention needs --keep"));
   if (o.interval < std::chrono::milliseconds(100) || o.interval > std::chrono::minutes(2))
     return complain(usage("archive run: --interval must be from 100ms to 2m"));
@@ -86,7 +86,7 @@ int print_archive(const std::vector<archive_place::history>& all, bool json) {
   json_writer w;
   w.begin_object().key("histories").begin_array();
   for (const auto& [folder, chains, policy, is_ahead, has_damaged_policy] : all) {
-    if (is_ahead) remark("history " + folder.name() + " ends in the future, so a clock is or was wrong");
+    if (is_ahead) remark(std::format("history {} ends in the future, so a clock is or was wrong", folder.name()));
     w.begin_object()
         .text("history", folder.name())
         .number("snapshots", chains.bases().size())
@@ -103,9 +103,10 @@ int print_archive(const std::vector<archive_place::history>& all, bool json) {
   }
   const int code = print(json ? w.end_array().end_object().line() : in_columns(cells));
   if (all.back().chains.chain_to(archive::latest)) return code;
-  return complain(error(config::exit_code::unavailable,
-                        "the writes up to " + coro::utc_text(all.back().chains.end_ms()) +
-                            " cannot be restored: an object is missing, or their snapshot is not complete yet"));
+  return complain(error(
+      config::exit_code::unavailable,
+      std::format("the writes up to {} cannot be restored: an object is missing, or their snapshot is not complete yet",
+                  coro::utc_text(all.back().chains.end_ms()))));
 }
 
 coro::task<int> read_archive(coro::loop* loop, const invocation* in) {

@@ -8,6 +8,7 @@
 #include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::cli {
 
@@ -20,7 +21,8 @@ result<std::unique_ptr<archive_place>> archive_place::open(coro::loop& loop, con
   if (!where.starts_with("s3://")) {
     if (where.empty() || where == "-" || where.contains(":/") ||
         !(given.endpoint + given.region + given.style + given.authorities).empty())
-      return usage(shown(where) + ": expected s3://BUCKET/PREFIX, or a directory without the options for S3");
+      return usage(
+          std::format("{}: expected s3://BUCKET/PREFIX, or a directory without the options for S3", shown(where)));
     place->store_ = std::make_unique<archive::directory_store>(place->files_, place->entropy_, where);
     return place;
   }
@@ -43,12 +45,12 @@ coro::task<result<std::vector<archive_place::history>>> archive_place::histories
     if (found->end_ms() == 0) continue;
     auto policy = co_await folder.read_policy();
     if (!policy && policy.error().is != archive::failure::kind::damaged) co_return error_of(policy.error());
-    if (!policy) remark(policy.error().text + ". No restore needs it, but no archiver starts beside it");
+    if (!policy) remark(std::format("{}. No restore needs it, but no archiver starts beside it", policy.error().text));
     all.push_back({folder, std::move(*found), policy ? std::move(*policy) : std::nullopt, is_ahead, !policy});
   }
   if (all.empty())
     co_return error(config::exit_code::unavailable,
-                    where_ + (only.empty() ? " holds no archive" : " has no history " + shown(only)));
+                    where_ + (only.empty() ? " holds no archive" : std::format(" has no history {}", shown(only))));
   std::ranges::sort(all, {}, [](const history& h) { return std::pair(!h.is_ahead, h.chains.end_ms()); });
   co_return all;
 }

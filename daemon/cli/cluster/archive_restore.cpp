@@ -17,6 +17,7 @@
 #include "daemon/cli/framework/terminal/time_text.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::cli {
 
@@ -62,8 +63,9 @@ result<archive_place::history*> history_for(std::vector<archive_place::history>&
     return usage("the archive has several histories, from several clusters or from a wrong clock. Choose one with "
                  "--history: see 'quorumd archive status'");
   if (all.size() > 1)
-    remark("using " + best.folder.name() + (best.policy ? " of the cluster " + shown(best.policy->cluster_name) : "") +
-           ", one of " + grouped(all.size()) + " histories. --history chooses another: see 'quorumd archive status'");
+    remark(std::format(
+        "using {}{}, one of {} histories. --history chooses another: see 'quorumd archive status'", best.folder.name(),
+        best.policy ? std::format(" of the cluster {}", shown(best.policy->cluster_name)) : "", grouped(all.size())));
   return &best;
 }
 
@@ -112,7 +114,8 @@ void tell_of_objects(const archive::checked_objects& others) {
   if (!others.damage.empty())
     remark("older times may be lost. Move the damaged objects away, and 'quorumd archive status' lists what remains");
   if (others.unopened != 0)
-    remark(counted(others.unopened, "older object") + " could not be checked, such as " + others.first_unopened);
+    remark(std::format("{} could not be checked, such as {}", counted(others.unopened, "older object"),
+                       others.first_unopened));
 }
 
 void tell_of_gaps(const archive_place::history& h) {
@@ -121,10 +124,12 @@ void tell_of_gaps(const archive_place::history& h) {
   if (gaps.empty()) return;
   std::string times;
   for (std::size_t i = 0; i != std::min(gaps.size(), shown_max); ++i)
-    times += (i == 0 ? "" : ", ") + coro::utc_text(gaps[i].from_ms) + " to " + coro::utc_text(gaps[i].until_ms);
-  if (gaps.size() > shown_max) times += ", and " + counted(gaps.size() - shown_max, "later gap");
-  remark("history " + h.folder.name() + " cannot restore " + times +
-         ". Objects are lost, unless no archiver ran then or a removal of expired objects is unfinished");
+    times += std::format("{}{} to {}", i == 0 ? "" : ", ", coro::utc_text(gaps[i].from_ms),
+                         coro::utc_text(gaps[i].until_ms));
+  if (gaps.size() > shown_max) times += std::format(", and {}", counted(gaps.size() - shown_max, "later gap"));
+  remark(std::format("history {} cannot restore {}. Objects are lost, unless no archiver ran then or a removal of "
+                     "expired objects is unfinished",
+                     h.folder.name(), times));
 }
 
 int write_restored(const invocation& in, storage::file_system& files, std::unique_ptr<storage::new_file> file,
@@ -154,13 +159,14 @@ std::string restored_text(const archive::restored& r, const std::string& history
       ++keyspaces;
     }
   if (!json)
-    return "state of " + coro::utc_text(r.complete_ms) + ": revision " + std::to_string(first.current().value()) +
-           ", " + counted(keys, "key") + " in " + counted(keyspaces, "keyspace") + "\nreplayed " +
-           counted(r.pieces, "piece") + "; the hash equals the member's at the snapshot and at " +
-           counted(r.hashes_compared, "later point") + '\n' +
-           (others && others->sound != 0
-                ? "the checksums of " + counted(others->sound, "further object") + " are right\n"
-                : "");
+    return std::format(
+        "state of {}: revision {}, {} in {}\nreplayed {}; the hash equals the member's at the snapshot and at {}\n"
+        "{}",
+        coro::utc_text(r.complete_ms), first.current().value(), counted(keys, "key"), counted(keyspaces, "keyspace"),
+        counted(r.pieces, "piece"), counted(r.hashes_compared, "later point"),
+        others && others->sound != 0
+            ? std::format("the checksums of {} are right\n", counted(others->sound, "further object"))
+            : "");
   json_writer w;
   w.begin_object()
       .text("history", history)
@@ -194,15 +200,16 @@ coro::task<int> restore_archive(const invocation* in, std::vector<archive_place:
 
   auto state = co_await restore_with_bar(*from, *how);
   if (!state) co_return complain(error_of(state.error()));
-  for (const std::string& why : state->damage) remark(why + ". Other objects stood in for it");
+  for (const std::string& why : state->damage) remark(std::format("{}. Other objects stood in for it", why));
   if ((*from)->is_ahead)
     remark("this history ends in the future, so newer writes may have earlier times: see 'quorumd archive status'");
   if (state->lacks_head) remark("the archive's head is missing or damaged, so its newest objects may be lost too");
   if (state->may_lack_end || (how->at_ms != archive::latest && state->complete_ms < how->at_ms))
-    remark("this state may lack writes from " + coro::utc_text(state->complete_ms) + " on");
+    remark(std::format("this state may lack writes from {} on", coro::utc_text(state->complete_ms)));
   if (state->other_ms != 0)
-    remark("another chain has a later time, as after a rollback or a step of the clocks. Compare with --to-time " +
-           coro::utc_text(state->other_ms));
+    remark(std::format(
+        "another chain has a later time, as after a rollback or a step of the clocks. Compare with --to-time {}",
+        coro::utc_text(state->other_ms)));
   if (in->has("keyspace") || in->text("format") == "etcd") {
     if (!in->has("keyspace") && !state->groups.front().state.tenants.empty())
       remark("etcd's format holds only the keyspace 'default'. --keyspace chooses another");

@@ -5,6 +5,7 @@
 #include "daemon/cli/framework/access/command_context.hpp"
 
 #include <chrono>
+#include <format>
 #include <utility>
 #include <vector>
 
@@ -56,7 +57,7 @@ coro::task<backup_download::failure> backup_download::fetch_group() {
     co_return co_await copy();
   }
   co_return error(config::exit_code::unavailable,
-                  node_ + ": another process answers each time. Ask one member directly");
+                  std::format("{}: another process answers each time. Ask one member directly", node_));
 }
 
 /// Waits until the node has a snapshot of everything that was acknowledged before. Without a handle, the caller must
@@ -98,7 +99,7 @@ coro::task<backup_download::failure> backup_download::open() {
       failing = session_.loop.now();
     if (failing && session_.loop.now() - *failing > failing_max)
       co_return error(config::exit_code::unavailable,
-                      node_ + ": the node cannot take a snapshot: " + std::string(reply->note));
+                      std::format("{}: the node cannot take a snapshot: {}", node_, reply->note));
     // The client asks again instead of waiting at the node, because a snapshot may take longer than any deadline.
     co_await session_.loop.timers().sleep_for(wait_interval);
   }
@@ -115,9 +116,8 @@ coro::task<backup_download::failure> backup_download::copy() {
     if (total == 0) total = piece->total;
     if (is_keyspace_ && piece->bytes.empty()) continue; // the node still converts
     if (piece->bytes.empty() || piece->total != total)
-      co_return error(config::exit_code::unavailable, session_.client.endpoint() + ": the snapshot ends after " +
-                                                          std::to_string(copied) + " of " + std::to_string(total) +
-                                                          " bytes");
+      co_return error(config::exit_code::unavailable, std::format("{}: the snapshot ends after {} of {} bytes",
+                                                                  session_.client.endpoint(), copied, total));
     copied += piece->bytes.size();
     const double share = static_cast<double>(copied) / static_cast<double>(total);
     failure failed = co_await sink_(piece->bytes, share);

@@ -36,7 +36,7 @@ hotstuff::digest hash_of_charter(const ledger::charter& c) {
 
 int draw_key(const invocation& in) {
   for (const char* option : {"data-dir", "name", "peer"})
-    if (!in.has(option)) return complain(usage(std::string("'charter key' needs --") + option));
+    if (!in.has(option)) return complain(usage(std::format("'charter key' needs --{}", option)));
   ledger::charter_member m{.name = in.text("name"), .address = in.text("peer"), .prefixes = in.all("writes")};
   if (const auto checked = daemon::parse_charter_members(daemon::charter_members_text({&m, 1}), "the options");
       !checked)
@@ -93,12 +93,11 @@ int check_charter(const ledger::charter& c) {
   if (is_overcommitted(c))
     remark("some members can fill the store for all. To prevent that, give each member a quota, and keep their sum "
            "within four fifths of settings.quota_bytes");
-  std::string out = "charter " + std::to_string(c.serial) + " of " + c.name + " has the hash " +
-                    hex_of_bytes(hash_of_charter(c)) + "\n";
+  std::string out =
+      std::format("charter {} of {} has the hash {}\n", c.serial, c.name, hex_of_bytes(hash_of_charter(c)));
   for (std::size_t row = 0; row < c.weights.size(); ++row) {
     const hotstuff::committee all{.epoch = {}, .seats = c.seats_in(row)};
-    out += "row " + std::to_string(row + 1) + " survives a faulty weight of " + std::to_string(all.tolerated()) +
-           " in " + std::to_string(all.total()) + "\n";
+    out += std::format("row {} survives a faulty weight of {} in {}\n", row + 1, all.tolerated(), all.total());
   }
   return print(out);
 }
@@ -141,9 +140,8 @@ coro::task<int> withdraw_approval(command_context* s, std::uint64_t serial) {
   if (!now) co_return complain(failure_of(*s, answer));
   if (now->serial >= serial)
     co_return complain(
-        error(config::exit_code::unavailable, "charter " + std::to_string(now->serial) + " is in force already"));
-  co_return co_await print_approvals(s, "this member approves no successor of charter " + std::to_string(now->serial) +
-                                            "\n");
+        error(config::exit_code::unavailable, std::format("charter {} is in force already", now->serial)));
+  co_return co_await print_approvals(s, std::format("this member approves no successor of charter {}\n", now->serial));
 }
 
 coro::task<int> use_charter(command_context* s, std::string action) {
@@ -155,8 +153,9 @@ coro::task<int> use_charter(command_context* s, std::string action) {
   if (action == "next" && c->serial == 1) c->first = hash_of_charter(*c);
   if (action == "next") ++c->serial;
   if (action == "next" && c->level < ledger::newest_level)
-    remark("the charter keeps its level. Once every member runs this version, you can set 'level: " +
-           std::to_string(ledger::newest_level) + "'. A member with an earlier version stops at such a charter");
+    remark(std::format("the charter keeps its level. Once every member runs this version, you can set 'level: {}'. A "
+                       "member with an earlier version stops at such a charter",
+                       ledger::newest_level));
   co_return print(daemon::charter_text(*c));
 }
 
@@ -179,8 +178,7 @@ coro::task<result<void>> try_at_member(command_context* s, ledger::charter next,
 
 /// Prints the changes and the findings. Fails if the charter should not be approved.
 coro::task<result<void>> review_charter(command_context* s, ledger::charter now, ledger::charter next, bool forced) {
-  for (const std::string& line : charter_changes(now, next))
-    remark("charter " + std::to_string(next.serial) + " " + line);
+  for (const std::string& line : charter_changes(now, next)) remark(std::format("charter {} {}", next.serial, line));
   const auto no = ledger::objection_to_successor(
       now, next, now.serial == 1 ? hash_of_charter(now) : now.first, s->loop.timers().the_clock().calendar_ms(),
       [s](const ledger::charter_member& m) { return m.name == s->client.node_name(); });
@@ -208,7 +206,7 @@ coro::task<int> approve_charter(command_context* s, ledger::charter next, bool f
   const client::call_result answer = co_await ask_charter(s, ledger::encode(next));
   const auto after = charter_in(answer);
   if (!after) co_return complain(failure_of(*s, answer));
-  if (*after == next) co_return print("charter " + std::to_string(next.serial) + " is in force\n");
+  if (*after == next) co_return print(std::format("charter {} is in force\n", next.serial));
   co_return co_await print_approvals(s, "approved\n");
 }
 
@@ -221,13 +219,13 @@ int run_charter(const invocation& in) {
   if (!needs_word && !is_one_of({"key", "show", "next", "withdraw", "evidence"}))
     return complain(no_such_action(in.command(), action));
   if (needs_word != (in.argument_count() == 2))
-    return complain(usage("'charter " + action +
-                          (!needs_word       ? "' takes no argument"
-                           : action == "new" ? "' needs the cluster's name"
-                                             : "' needs a file")));
+    return complain(usage(std::format("'charter {}{}", action,
+                                      !needs_word       ? "' takes no argument"
+                                      : action == "new" ? "' needs the cluster's name"
+                                                        : "' needs a file")));
   for (const option_spec& o : in.command().options)
     if (const std::string of(o.help.substr(0, o.help.find(':'))); in.has(o.name) && action != of)
-      return complain(usage("--" + std::string(o.name) + " belongs to 'charter " + of + "'"));
+      return complain(usage(std::format("--{} belongs to 'charter {}'", o.name, of)));
   if (action == "key") return draw_key(in);
   if (action == "new") return make_charter(in);
   if (!needs_word) return run_client(in, [&](command_context& s) { return use_charter(&s, action); });

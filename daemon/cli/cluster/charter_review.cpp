@@ -37,7 +37,7 @@ std::map<std::string, std::string> charter_values(ledger::charter c) {
   std::istringstream text(daemon::charter_text(c));
   for (std::string line; std::getline(text, line);) {
     const std::size_t indent = line.find_first_not_of(' ');
-    if (line.compare(indent, 2, "- ") == 0) line.replace(indent, 1, std::to_string(++rows) + ":");
+    if (line.compare(indent, 2, "- ") == 0) line.replace(indent, 1, std::format("{}:", ++rows));
     const std::size_t colon = line.find(':');
     path.resize(indent / 2);
     path.push_back(line.substr(indent, colon - indent));
@@ -70,12 +70,12 @@ coro::task<void> dial_member(command_context* s, coro::network* network, dialed_
 }
 
 std::string finding_of(const dialed_member& m, const ledger::charter& now) {
-  const std::string who = m.listed.name + " at " + m.listed.address;
-  if (!m.proved) return who + " does not answer (" + m.failure + "), so its key and address are unchecked";
-  if (*m.proved == m.listed.key) return who + " proves its key";
+  const std::string who = std::format("{} at {}", m.listed.name, m.listed.address);
+  if (!m.proved) return std::format("{} does not answer ({}), so its key and address are unchecked", who, m.failure);
+  if (*m.proved == m.listed.key) return std::format("{} proves its key", who);
   const ledger::charter_member* const holder = ledger::holder_of(now, *m.proved);
-  return who + " answers with another key: " + hex_of_bytes(*m.proved) +
-         (holder != nullptr ? ", which is " + holder->name + " in the charter in force" : "");
+  return std::format("{} answers with another key: {}{}", who, hex_of_bytes(*m.proved),
+                     holder != nullptr ? std::format(", which is {} in the charter in force", holder->name) : "");
 }
 
 using topic = ledger::objection::topic;
@@ -120,12 +120,12 @@ std::vector<std::string> charter_changes(const ledger::charter& now, const ledge
   const auto after = charter_values(next);
   std::vector<std::string> lines;
   for (const auto& [path, value] : before)
-    if (!after.contains(path)) lines.push_back("removes " + path + ": " + value);
+    if (!after.contains(path)) lines.push_back(std::format("removes {}: {}", path, value));
   for (const auto& [path, value] : after) {
     if (!before.contains(path))
-      lines.push_back("adds " + path + ": " + value);
+      lines.push_back(std::format("adds {}: {}", path, value));
     else if (before.at(path) != value)
-      lines.push_back("changes " + path + " from " + before.at(path) + " to " + value);
+      lines.push_back(std::format("changes {} from {} to {}", path, before.at(path), value));
   }
   if (lines.empty()) lines.emplace_back("changes only the serial");
   return lines;
@@ -141,11 +141,11 @@ std::string quorum_warning(const ledger::charter& next, const client::hotstuff_r
     std::vector<std::string> absent;
     for (std::size_t at = 0; at < next.members.size(); ++at)
       if (next.weights[row][at] != 0 && !can_vote(next.members[at])) absent.push_back(next.members[at].name);
-    return "warning: " + listed(absent) + " cannot vote now, and the others are no quorum of the new weights" +
-           (next.weights.size() == 1 ? "" : " in row " + std::to_string(row + 1)) +
-           (next.level >= ledger::pledge_level
-                ? ". These weights wait until a quorum of them can vote"
-                : ". All writes can stop when these weights take effect. 'level: 10' prevents that");
+    return std::format("warning: {} cannot vote now, and the others are no quorum of the new weights{}{}",
+                       listed(absent), next.weights.size() == 1 ? "" : std::format(" in row {}", row + 1),
+                       next.level >= ledger::pledge_level
+                           ? ". These weights wait until a quorum of them can vote"
+                           : ". All writes can stop when these weights take effect. 'level: 10' prevents that");
   }
   return {};
 }

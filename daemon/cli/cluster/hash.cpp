@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <format>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -45,14 +46,15 @@ int show_hashes(const command_context& s, std::span<const client::status_row> ro
   if (has_more_than_default(rows)) {
     const client::verification all = client::verify_all_groups(rows);
     const std::string note =
-        "these hashes cover only the keyspace 'default'. With all keyspaces: " + verification_text(all);
+        std::format("these hashes cover only the keyspace 'default'. With all keyspaces: {}", verification_text(all));
     if (!all.differ.empty() && c.differ.empty())
-      return complain(error(disagree_code, note + ". Keep the data directories"));
+      return complain(error(disagree_code, std::format("{}. Keep the data directories", note)));
     remark(note);
   }
   if (code != config::exit_code::ok || c.whole()) return code;
   if (c.differ.empty()) return complain(error(config::exit_code::unavailable, text));
-  return complain(error(disagree_code, text + ". Keep the data directories, and run 'quorumd status --verify'"));
+  return complain(
+      error(disagree_code, std::format("{}. Keep the data directories, and run 'quorumd status --verify'", text)));
 }
 
 coro::task<int> ask_hashes(command_context* s) {
@@ -76,9 +78,9 @@ int run_hash(const invocation& in) {
 std::string where(const client::verification& v) {
   if (!v.unequal.revision) return {};
   const std::string to = std::to_string(v.unequal.revision.value());
-  if (!v.equal.index) return ". They began to differ at or before revision " + to;
+  if (!v.equal.index) return std::format(". They began to differ at or before revision {}", to);
   const revision from = std::min(v.equal.revision.next(), v.unequal.revision);
-  return ". They began to differ between revisions " + std::to_string(from.value()) + " and " + to;
+  return std::format(". They began to differ between revisions {} and {}", from.value(), to);
 }
 
 } // namespace
@@ -108,12 +110,13 @@ hash_comparison compare_hashes(std::span<const client::status_row> rows) {
 }
 
 std::string comparison_text(const hash_comparison& c) {
-  if (!c.differ.empty() && c.agree.empty()) return "the keys of " + listed(c.differ) + " differ";
-  if (!c.differ.empty()) return "the keys of " + listed(c.differ) + " differ from those of " + listed(c.agree);
-  if (c.agree.empty()) return "not compared: " + listed(c.missing);
-  std::string out = c.agree.size() == 1 ? listed(c.agree) + " has nothing to compare with"
-                                        : "the keys of " + listed(c.agree) + " are equal";
-  if (!c.missing.empty()) out += "; not compared: " + listed(c.missing);
+  if (!c.differ.empty() && c.agree.empty()) return std::format("the keys of {} differ", listed(c.differ));
+  if (!c.differ.empty())
+    return std::format("the keys of {} differ from those of {}", listed(c.differ), listed(c.agree));
+  if (c.agree.empty()) return std::format("not compared: {}", listed(c.missing));
+  std::string out = c.agree.size() == 1 ? std::format("{} has nothing to compare with", listed(c.agree))
+                                        : std::format("the keys of {} are equal", listed(c.agree));
+  if (!c.missing.empty()) out += std::format("; not compared: {}", listed(c.missing));
   return out;
 }
 
@@ -174,15 +177,16 @@ command_spec hash_command() {
 
 std::string verification_text(const client::verification& v) {
   const std::string at =
-      " at index " + std::to_string(v.at.value()) + (v.group == 0 ? "" : " of group " + std::to_string(v.group));
-  if (!v.differ.empty() && v.same.empty()) return "the states of " + listed(v.differ) + " differ" + at + where(v);
+      std::format(" at index {}{}", v.at.value(), v.group == 0 ? "" : std::format(" of group {}", v.group));
+  if (!v.differ.empty() && v.same.empty())
+    return std::format("the states of {} differ{}{}", listed(v.differ), at, where(v));
   if (!v.differ.empty())
-    return "the state of " + listed(v.differ) + " differs from that of " + listed(v.same) + at + where(v);
-  if (!v.at) return "not compared: " + listed(v.missing) + " have no index in common yet";
-  std::string out = v.same.size() == 1 ? listed(v.same) + " has nothing to compare with" + at
-                                       : "the states of " + listed(v.same) + " are equal" + at;
+    return std::format("the state of {} differs from that of {}{}{}", listed(v.differ), listed(v.same), at, where(v));
+  if (!v.at) return std::format("not compared: {} have no index in common yet", listed(v.missing));
+  std::string out = v.same.size() == 1 ? std::format("{} has nothing to compare with{}", listed(v.same), at)
+                                       : std::format("the states of {} are equal{}", listed(v.same), at);
   if (v.group != 0) out += ", and in all other groups";
-  if (!v.missing.empty()) out += "; not compared: " + listed(v.missing);
+  if (!v.missing.empty()) out += std::format("; not compared: {}", listed(v.missing));
   return out;
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 
 namespace quorumd::cli {
 namespace {
@@ -46,7 +47,7 @@ coro::task<int> health(command_context* s, const invocation* in, health_wait* wa
   const auto* h = body_of<client::health_reply>(answer);
   if (h == nullptr) co_return complain(failure_of(*s, answer));
   if (!h->serving && !s->json)
-    complain(s->client.endpoint() + ": cannot serve a linearizable read: " + std::string(h->reason));
+    complain(std::format("{}: cannot serve a linearizable read: {}", s->client.endpoint(), h->reason));
   std::string out;
   if (s->json) {
     json_writer w(out);

@@ -5,6 +5,7 @@
 #include "wire/tls/invitation.hpp"
 
 #include <chrono>
+#include <format>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,7 +35,7 @@ coro::task<int> leave_invitation(command_context* s, const ca_folder* ca, const 
   if (kept == nullptr) co_return complain(failure_of(*s, answer));
   // Each certificate gets a file of its own, because 'cert revoke' needs it.
   std::string copy = i->name;
-  for (int n = 2; std::filesystem::exists(ca->file(copy + ".crt")); ++n) copy = i->name + "-" + std::to_string(n);
+  for (int n = 2; std::filesystem::exists(ca->file(copy + ".crt")); ++n) copy = std::format("{}-{}", i->name, n);
   if (const auto written = ca->write(copy, {i->own.certificate, {}}); written.has_error())
     co_return complain(written.error());
   const std::string token = daemon::join_token::text_of(kept->terms, secret);
@@ -45,9 +46,9 @@ coro::task<int> leave_invitation(command_context* s, const ca_folder* ca, const 
     co_return print(w.line());
   }
   std::string more;
-  for (const std::string& setting : settings) more += " --set " + shell_word(setting);
-  remark("run 'quorumd member add " + i->name + "=HOST:PORT', and start " + i->name + " with --join " +
-         shell_word(kept->address) + " --token TOKEN" + more);
+  for (const std::string& setting : settings) more += std::format(" --set {}", shell_word(setting));
+  remark(std::format("run 'quorumd member add {}=HOST:PORT', and start {} with --join {} --token TOKEN{}", i->name,
+                     i->name, shell_word(kept->address), more));
   co_return print(token + "\n");
 }
 

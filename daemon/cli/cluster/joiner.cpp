@@ -7,6 +7,7 @@
 #include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::cli {
 namespace {
@@ -48,36 +49,40 @@ std::vector<std::string> route_settings_of(const joiner& j) {
 
 std::string joiner::command() const {
   std::string more;
-  for (const std::string& setting : route_settings_of(*this)) more += " --set " + shell_word(setting);
-  return "quorumd serve --join " + shell_word(contact) + (is_invited ? " --token TOKEN" : "") +
-         " --set node.name=" + shell_word(name) + " --set listen.peer=" + shell_word(peer) +
-         " --set listen.client=" + shell_word(client) + more + " --data-dir /var/lib/quorumd";
+  for (const std::string& setting : route_settings_of(*this)) more += std::format(" --set {}", shell_word(setting));
+  return std::format("quorumd serve --join {}{} --set node.name={} --set listen.peer={} --set listen.client={}{} "
+                     "--data-dir /var/lib/quorumd",
+                     shell_word(contact), is_invited ? " --token TOKEN" : "", shell_word(name), shell_word(peer),
+                     shell_word(client), more);
 }
 
 std::vector<std::string> joiner::steps() const {
   std::vector<std::string> all;
   const auto at = config::parse_address(peer);
   if (is_invited)
-    all.push_back("unless " + name + " has a certificate, get a TOKEN for it. Ask the member at " + contact +
-                  ", which must be no witness: quorumd invite " + shell_word(name) + " --host " +
-                  shell_word(at.has_value() ? at->host : "HOST") + " --dir CA_FOLDER");
-  all.push_back("start " + name + " on its machine: " + command());
-  all.push_back(
+    all.push_back(std::format("unless {} has a certificate, get a TOKEN for it. Ask the member at {}, which must be no "
+                              "witness: quorumd invite {} --host {} --dir CA_FOLDER",
+                              name, contact, shell_word(name), shell_word(at.has_value() ? at->host : "HOST")));
+  all.push_back(std::format("start {} on its machine: {}", name, command()));
+  all.push_back(std::format(
       "or put these into its /etc/default/quorumd, one in each line, and run 'systemctl enable --now quorumd': "
-      "QUORUMD_NODE_NAME=" +
-      shell_word(name) + " QUORUMD_CLUSTER_JOIN=" + shell_word(contact) + " QUORUMD_LISTEN_PEER=" + shell_word(peer) +
-      " QUORUMD_LISTEN_CLIENT=" + shell_word(client) + (is_invited ? " QUORUMD_TOKEN=TOKEN" : ""));
+      "QUORUMD_NODE_NAME={} QUORUMD_CLUSTER_JOIN={} QUORUMD_LISTEN_PEER={} QUORUMD_LISTEN_CLIENT={}{}",
+      shell_word(name), shell_word(contact), shell_word(peer), shell_word(client),
+      is_invited ? " QUORUMD_TOKEN=TOKEN" : ""));
   for (const std::string& setting : route_settings_of(*this)) {
     const std::size_t sign = setting.find('=');
-    all.back() += " " + config::variable_of(setting.substr(0, sign)) + "=" + shell_word(setting.substr(sign + 1));
+    all.back() +=
+        std::format(" {}={}", config::variable_of(setting.substr(0, sign)), shell_word(setting.substr(sign + 1)));
   }
   if (routes.partial)
-    all.push_back("copy the section keyspaces of another member's configuration to " + name +
-                  ", because these steps lack a part of it");
+    all.push_back(std::format(
+        "copy the section keyspaces of another member's configuration to {}, because these steps lack a part of it",
+        name));
   if (!routes.domains.empty())
-    all.push_back("for tenants that select by server name, " + name +
-                  " needs a host name in advertise.client, and a certificate for it and for '*.' before it. Add that "
-                  "host to keyspaces.domains on every member");
+    all.push_back(
+        std::format("for tenants that select by server name, {} needs a host name in advertise.client, and a "
+                    "certificate for it and for '*.' before it. Add that host to keyspaces.domains on every member",
+                    name));
   return all;
 }
 

@@ -19,7 +19,8 @@ constexpr auto look_interval = std::chrono::milliseconds(100);
 int show(const command_context& s, const client::members_reply& m) {
   const client::member_row* leader = leader_of(m);
   if (leader == nullptr)
-    return complain(error(config::exit_code::unavailable, s.client.endpoint() + ": this node knows no leader"));
+    return complain(
+        error(config::exit_code::unavailable, std::format("{}: this node knows no leader", s.client.endpoint())));
   if (s.json) return print(members_json(m));
   return print(escaped_text(leader->name) + "\n");
 }
@@ -52,7 +53,7 @@ coro::task<int> transfer_all_groups(command_context* s, client::leader_transfer 
     const auto rows = co_await ask_members(s);
     if (rows.has_error() || std::ranges::none_of(*rows, has_strays)) co_return code;
     if (s->loop.now() >= until) {
-      remark("some groups have not followed yet. " + group_leaders(*rows));
+      remark(std::format("some groups have not followed yet. {}", group_leaders(*rows)));
       co_return code;
     }
     co_await s->loop.timers().sleep_for(strays_interval);
@@ -64,7 +65,7 @@ int run_leader(const invocation& in) {
   if (action != "show" && action != "transfer") return complain(no_such_action(in.command(), action));
   if (action == "show") {
     if (in.argument_count() > 1)
-      return complain(usage("leader show: " + shown(in.argument(1)) + " is one argument too many"));
+      return complain(usage(std::format("leader show: {} is one argument too many", shown(in.argument(1)))));
     return run_client(in, [](command_context& s) { return ask(&s, client::members_request{}); });
   }
   client::leader_transfer t;

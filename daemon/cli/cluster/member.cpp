@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -68,7 +69,7 @@ class promotion_wait {
     heard_at_ = session_.loop.now();
     for (const std::string& name : promotion_.take(m)) {
       bar_.clear();
-      if (!session_.json && !print_part(name + " is a voter\n", code)) return false;
+      if (!session_.json && !print_part(std::format("{} is a voter\n", name), code)) return false;
     }
     if (promotion_.done()) {
       bar_.clear();
@@ -78,7 +79,7 @@ class promotion_wait {
     if (!promotion_.gone().empty()) {
       bar_.clear();
       code = complain(error(config::exit_code::unavailable,
-                            promotion_.gone() + " is no longer a member: another change removed it"));
+                            std::format("{} is no longer a member: another change removed it", promotion_.gone())));
       return false;
     }
     bar_.update(promotion_.share(), promotion_.taken(), session_.loop.now());
@@ -87,9 +88,11 @@ class promotion_wait {
 
   int out_of_time() {
     bar_.clear();
-    return complain(error(config::exit_code::unavailable,
-                          they_are(promotion_.waiting()) + " not a voter yet, " + std::to_string(promotion_.behind()) +
-                              " entries behind. The change continues: 'quorumd member list' shows its progress"));
+    return complain(error(
+        config::exit_code::unavailable,
+        std::format(
+            "{} not a voter yet, {} entries behind. The change continues: 'quorumd member list' shows its progress",
+            they_are(promotion_.waiting()), promotion_.behind())));
   }
 
   command_context& session_;
@@ -125,8 +128,9 @@ void warn_of_unmet(const client::member_change& c, const client::members_reply& 
   for (const client::member_row& r : m.rows)
     if (r.role == client::member_role::voter && !r.incarnation && !r.connected &&
         std::ranges::count(c.members, r.name, &client::member_spec::name) != 0)
-      remark(r.name + " has never taken part in this cluster. If it has a data directory, keep it: the other members "
-                      "do not hold its data");
+      remark(std::format("{} has never taken part in this cluster. If it has a data directory, keep it: the other "
+                         "members do not hold its data",
+                         r.name));
 }
 
 /// Returns the exit code if the change must not happen: after a dry run, or if the user answered no.
@@ -144,7 +148,7 @@ coro::task<std::optional<int>> look_ahead(command_context* s, const member_order
     if (const auto fit = check_promotion(*o->change, *rows); !fit) co_return complain(fit.error());
   }
   if (o->dry_run) co_return print(s->json ? left.json() : left.text() + "\n");
-  remark("after this change " + left.text());
+  remark(std::format("after this change {}", left.text()));
   if (o->yes || !can_ask() || says_yes("Change the members?")) co_return std::nullopt;
   remark("nothing was changed");
   co_return config::exit_code::absent;
@@ -169,8 +173,8 @@ coro::task<int> change(command_context* s, member_order o, std::optional<std::ch
   if (brings) tell_how_to_join(*s, c, *m, asked);
   if (!o.wait) co_return print(s->json ? members_json(*m) : members_table(*m));
   const std::vector<std::string> names = new_names(c);
-  remark("waiting until " + they_are(names) + (names.size() == 1 ? " a voter" : " voters") +
-         ". Ctrl-C ends the wait, but not the change");
+  remark(std::format("waiting until {}{}. Ctrl-C ends the wait, but not the change", they_are(names),
+                     names.size() == 1 ? " a voter" : " voters"));
   client::members_reply first = *m;
   promotion_wait wait(*s, promotion(names, m->index), until);
   const int code = co_await wait.run(std::move(first));

@@ -47,7 +47,7 @@ std::string form_of(member_action a, bool with_priority) {
 }
 
 error mistake(member_action a, const std::string& what) {
-  return usage("member " + std::string(client::name_of(a)) + ": " + what);
+  return usage(std::format("member {}: {}", client::name_of(a), what));
 }
 
 result<client::member_spec> read_spec(member_action a, std::string_view word, bool with_priority) {
@@ -55,16 +55,16 @@ result<client::member_spec> read_spec(member_action a, std::string_view word, bo
   const bool has_address = equals != std::string_view::npos;
   const address_use use = address_of(a, with_priority);
   if ((has_address && use == address_use::none) || (!has_address && use == address_use::needed))
-    return mistake(a, "expected " + form_of(a, with_priority) + " and got " + shown(word));
+    return mistake(a, std::format("expected {} and got {}", form_of(a, with_priority), shown(word)));
   client::member_spec m{.name = std::string(word.substr(0, equals)), .address = {}, .new_name = {}, .priority = {}};
   const result<void> named = a == member_action::add ? check_member_name(m.name) : check_member(m.name);
   if (!named) return mistake(a, named.error().message());
   if (!has_address) return m;
   const auto address = config::parse_address(word.substr(equals + 1));
-  if (address.has_error()) return mistake(a, m.name + ": " + address.error().what);
+  if (address.has_error()) return mistake(a, std::format("{}: {}", m.name, address.error().what));
   if (address->wildcard())
-    return mistake(a, m.name + ": " + address->text() +
-                          " means every interface. Give the address that the other members connect to");
+    return mistake(a, std::format("{}: {} means every interface. Give the address that the other members connect to",
+                                  m.name, address->text()));
   m.address = address->text();
   return m;
 }
@@ -73,17 +73,16 @@ result<client::member_spec> read_spec(member_action a, std::string_view word, bo
 result<void> check_apart(member_action a, const std::vector<client::member_spec>& members) {
   for (auto m = members.begin(); m != members.end(); ++m)
     for (auto other = members.begin(); other != m; ++other) {
-      if (m->name == other->name) return mistake(a, m->name + " is named twice");
+      if (m->name == other->name) return mistake(a, std::format("{} is named twice", m->name));
       if (!m->address.empty() && m->address == other->address)
-        return mistake(a, other->name + " and " + m->name + " have the same address, " + m->address);
+        return mistake(a, std::format("{} and {} have the same address, {}", other->name, m->name, m->address));
     }
   return {};
 }
 
 result<void> check_options(const invocation& in, std::string_view action, bool changes, bool brings) {
   const auto stray = [&](std::string_view option, std::string_view where) {
-    return usage("member " + std::string(action) + ": --" + std::string(option) + " only works with " +
-                 std::string(where));
+    return usage(std::format("member {}: --{} only works with {}", action, option, where));
   };
   for (const std::string_view option : {"force", "dry-run", "yes"})
     if (in.has(option) && !changes) return stray(option, "a change of the members");
@@ -103,8 +102,8 @@ result<std::optional<std::uint8_t>> read_priority(const invocation& in, member_a
   const std::string text = in.text("priority");
   const auto value = parse_number<std::uint8_t>(text);
   if (!value || *value > client::priority_most)
-    return mistake(a, "--priority: expected a number from 0 to " + std::to_string(client::priority_most) + " and got " +
-                          shown(text));
+    return mistake(
+        a, std::format("--priority: expected a number from 0 to {} and got {}", client::priority_most, shown(text)));
   return value;
 }
 
@@ -153,7 +152,8 @@ result<member_order> read_member_order(const invocation& in) {
   const bool brings = !list && brings_members(*found);
   if (auto checked = check_options(in, word, !list, brings); checked.has_error()) return checked.error();
   if (list) {
-    if (in.argument_count() > 1) return usage("member list: " + shown(in.argument(1)) + " is one argument too many");
+    if (in.argument_count() > 1)
+      return usage(std::format("member list: {} is one argument too many", shown(in.argument(1))));
     return member_order();
   }
 
@@ -173,9 +173,10 @@ result<member_order> read_member_order(const invocation& in) {
     c.members.push_back(std::move(*m));
   }
   if (c.members.empty())
-    return mistake(c.action, form_of(c.action, with_priority) + " is missing (see 'quorumd help member')");
+    return mistake(c.action,
+                   std::format("{} is missing (see 'quorumd help member')", form_of(c.action, with_priority)));
   if (c.members.size() > client::member_rows_max)
-    return mistake(c.action, "at most " + std::to_string(client::member_rows_max) + " members can be changed at once");
+    return mistake(c.action, std::format("at most {} members can be changed at once", client::member_rows_max));
   if (auto apart = check_apart(c.action, c.members); apart.has_error()) return apart.error();
   if (auto named = take_new_name(in, c); named.has_error()) return named.error();
   const bool wait = c.promote && !in.has("no-wait");

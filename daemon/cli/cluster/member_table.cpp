@@ -5,6 +5,7 @@
 #include "daemon/cli/framework/terminal/json_output.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -32,7 +33,7 @@ std::vector<std::string> cells_of(const client::members_reply& m, const client::
       connected_cell(m, r),   m.from_leader ? std::to_string(r.behind) : "-"};
   if (r.role == client::member_role::learner && r.promotes)
     out.emplace_back(r.witness ? "becomes a witness when it has caught up" : "becomes a voter when it has caught up");
-  if (!r.timetable.empty()) out.push_back("priority at " + cell(r.timetable));
+  if (!r.timetable.empty()) out.push_back(std::format("priority at {}", cell(r.timetable)));
   return out;
 }
 

@@ -30,14 +30,13 @@ std::uint64_t signed_weight(const receipt::proof& p) {
 }
 
 std::string proof_text(const receipt::proof& p) {
-  std::string out = "valid: members with a weight of " + std::to_string(signed_weight(p)) + " in " +
-                    std::to_string(p.total_weight) + " have signed this\n";
-  out += "cluster: " + p.charter.name + ", charter " + std::to_string(p.charter.serial) + " (" +
-         hex_of_bytes(p.charter_hash) + ")\n";
+  std::string out =
+      std::format("valid: members with a weight of {} in {} have signed this\n", signed_weight(p), p.total_weight);
+  out += std::format("cluster: {}, charter {} ({})\n", p.charter.name, p.charter.serial, hex_of_bytes(p.charter_hash));
   for (const receipt::signer& s : p.signers)
-    out += "signed:  by " + s.name + " at " + coro::utc_text(s.unix_ms, coro::time_form::readable_ms) + "\n";
-  out += "asked:   at " + escaped_text(p.origin) + ", with the nonce " + in_quotes(p.nonce) + "\n";
-  return out + "state:   epoch " + std::to_string(p.epoch) + ", revision " + std::to_string(p.revision) + "\n";
+    out += std::format("signed:  by {} at {}\n", s.name, coro::utc_text(s.unix_ms, coro::time_form::readable_ms));
+  out += std::format("asked:   at {}, with the nonce {}\n", escaped_text(p.origin), in_quotes(p.nonce));
+  return std::format("{}state:   epoch {}, revision {}\n", out, p.epoch, p.revision);
 }
 
 std::string proof_json(const receipt::proof& p) {
@@ -51,7 +50,7 @@ std::string proof_json(const receipt::proof& p) {
         .number("weight", std::uint64_t{s.weight})
         .number("unix_ms", s.unix_ms)
         .end_object();
-  return w.end_array().take() + R"(,"statement":)" + p.statement + "}\n";
+  return std::format("{}{}{}}}\n", w.end_array().take(), R"(,"statement":)", p.statement);
 }
 
 int run_receipt(const invocation& in) {
@@ -63,7 +62,8 @@ int run_receipt(const invocation& in) {
   const auto document = read_receipt(in.argument(1));
   if (!document) return complain(document.error());
   const auto refuse = [&](const std::string& why) {
-    return complain(error(config::exit_code::absent, shown(in.argument(1)) + " is not a valid receipt: " + why));
+    return complain(
+        error(config::exit_code::absent, std::format("{} is not a valid receipt: {}", shown(in.argument(1)), why)));
   };
   const auto proved = receipt::verify(receipt::standard_verifier(), *document, trusted);
   if (!proved) return refuse(proved.error().text);

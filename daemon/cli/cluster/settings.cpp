@@ -60,16 +60,16 @@ result<void> take(std::string_view word, kv::configure& to) {
     std::array<std::string_view, settings_known.size()> names;
     std::transform(settings_known.begin(), settings_known.end(), names.begin(),
                    [](const setting& s) { return s.name; });
-    return usage("settings: " + shown(name) + " is not a setting of the cluster" + suggestion(name, names));
+    return usage(std::format("settings: {} is not a setting of the cluster{}", shown(name), suggestion(name, names)));
   }
   if (equals == std::string_view::npos)
-    return usage("settings: expected " + std::string(name) + "=VALUE. 'quorumd settings' prints all values");
+    return usage(std::format("settings: expected {}=VALUE. 'quorumd settings' prints all values", name));
   const std::string_view text = word.substr(equals + 1);
   to.*found->given = parse(found->of, text);
   if (to.*found->given) return {};
   const std::string why = hint_for(found->of, text);
-  return usage("settings: " + std::string(name) + " is " + std::string(example_of(found->of)) + ", not " + shown(text) +
-               (why.empty() ? "" : ": " + why));
+  return usage(std::format("settings: {} is {}, not {}{}", name, example_of(found->of), shown(text),
+                           why.empty() ? "" : ": " + why));
 }
 
 /// The changes of one command. Timetables belong to the members, so they are a change of their own.
@@ -82,7 +82,8 @@ result<void> take_timetable(std::string_view word, client::member_change& to) {
   const std::size_t equals = word.find('=');
   const std::string name(word.substr(0, equals).substr(timetable_prefix.size()));
   if (equals == std::string_view::npos)
-    return usage("settings: expected priority_at.MEMBER='07:00-19:00 Europe/Berlin=80', and got " + shown(word));
+    return usage(
+        std::format("settings: expected priority_at.MEMBER='07:00-19:00 Europe/Berlin=80', and got {}", shown(word)));
   const std::string_view text = word.substr(equals + 1);
   for (const result<void>& valid : {check_member(name), check_timetable(text)})
     if (!valid) return usage(std::format("settings: {}: {}", shown(word.substr(0, equals)), valid.error().message()));
@@ -108,11 +109,11 @@ int show(const command_context& s, const kv::settings& now, const client::member
     return print(out + "\n");
   }
   for (const setting& each : settings_known) {
-    out += std::string(each.name) + "=" + text_of(each.of, now.*each.value) + "\n";
+    out += std::format("{}={}\n", each.name, text_of(each.of, now.*each.value));
   }
   for (const client::member_row& r : members.rows) {
     if (r.timetable.empty()) continue;
-    append_escaped(out, std::string(timetable_prefix) + r.name + "=" + r.timetable);
+    append_escaped(out, std::format("{}{}={}", timetable_prefix, r.name, r.timetable));
     out += "\n";
   }
   return print(out);

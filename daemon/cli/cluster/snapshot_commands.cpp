@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -79,16 +80,16 @@ int run_restore(const invocation& in) {
   if (!restored) return complain(restored.error());
   const int code = print(in.json() ? snapshot_json(plan.data_dir, *restored) : snapshot_text(plan.data_dir, *restored));
   if (restored->returned_leases != 0)
-    remark("keys of this revision have " + counted(restored->returned_leases, "lease") +
-           " that ended later. Such a lease ends again " + std::to_string(kv::lease_ttl_least_s) +
-           " s after the start, and deletes its keys");
+    remark(std::format("keys of this revision have {} that ended later. Such a lease ends again {} s after the start, "
+                       "and deletes its keys",
+                       counted(restored->returned_leases, "lease"), kv::lease_ttl_least_s));
   if (settings->cluster.members.size() > 1)
     remark("restore the same file with the same options on every member before you start them");
   if (plan.may_lose_tls && !daemon::invited_files(plan.data_dir).exist())
-    remark(std::string(restored->info.uses_tls
+    remark(std::format("{}. If it was invited, copy the files tls-* from its old data directory before you start it",
+                       restored->info.uses_tls
                            ? "the backup's cluster used TLS, so without TLS this member starts only on loopback"
-                           : "a backup has no certificates, so this member will serve clients without TLS") +
-           ". If it was invited, copy the files tls-* from its old data directory before you start it");
+                           : "a backup has no certificates, so this member will serve clients without TLS"));
   const std::string open =
       health::open_default_after_restore(daemon::routes_of(*settings), restored->keyspaces.count != 0);
   if (!open.empty()) remark(open);
@@ -119,8 +120,7 @@ int run_snapshot(const invocation& in) {
   const std::string& action = in.argument(0);
   for (const own_option& o : own_options)
     if (in.has(o.name) && o.action != action && (o.name != "data-dir" || action != "save"))
-      return complain(usage("snapshot " + action + ": --" + std::string(o.name) + " only works with snapshot " +
-                            std::string(o.action)));
+      return complain(usage(std::format("snapshot {}: --{} only works with snapshot {}", action, o.name, o.action)));
   if (action == "save" && in.has("identity"))
     return complain(usage("snapshot save: --identity decrypts. Use --encrypt-to"));
   if (action == "status") return run_snapshot_status(in);

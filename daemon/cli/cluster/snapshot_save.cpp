@@ -23,6 +23,7 @@
 #include "daemon/etcd_files/etcd_export.hpp"
 
 #include <algorithm>
+#include <format>
 #include <memory>
 #include <string>
 #include <utility>
@@ -68,7 +69,7 @@ storage::result<void> verify_keyspace(storage::file_system& files, const storage
 
 /// The file has no name yet, so the error names its source.
 storage::error of_copy(storage::error e, const backup_download& one) {
-  e.path = "the backup from " + one.node();
+  e.path = std::format("the backup from {}", one.node());
   if (e.code == storage::error_code::corrupt) e.detail += ". Nothing was saved. Ask another member";
   return e;
 }
@@ -102,8 +103,9 @@ storage::result<delivery> add_to_folder(storage::file_system& files, const desti
   auto pruned = folder.prune(*name, to.keep, members);
   if (!pruned) return pruned.error();
   if (!pruned->foreign.empty())
-    remark("--keep leaves " + counted(pruned->foreign.size(), "file") + " alone, such as " + pruned->foreign.front() +
-           ", which is damaged, has later data, or is of another store or format. A restored cluster is another store");
+    remark(std::format("--keep leaves {} alone, such as {}, which is damaged, has later data, or is of another store "
+                       "or format. A restored cluster is another store",
+                       counted(pruned->foreign.size(), "file"), pruned->foreign.front()));
   return delivery{storage::join(to.path, *name), std::move(pruned->removed)};
 }
 
@@ -117,9 +119,9 @@ storage::result<delivery> deliver(storage::file_system& files, const destination
 std::string delivery_text(const delivery& d, std::uint64_t bytes, const backup_download& one, bool json, bool prunes) {
   std::string out;
   if (!json) {
-    out = (d.path == "-" ? "standard output" : d.path) + ": " + grouped(bytes) + " bytes, up to entry " +
-          grouped(one.index()) + "\n";
-    for (const std::string& old : d.removed) out += "removed " + old + "\n";
+    out = std::format("{}: {} bytes, up to entry {}\n", d.path == "-" ? "standard output" : d.path, grouped(bytes),
+                      grouped(one.index()));
+    for (const std::string& old : d.removed) out += std::format("removed {}\n", old);
     return out;
   }
   json_writer w(out);
@@ -190,7 +192,8 @@ int save_survivor(const invocation& in, storage::file_system& files, const desti
   }
   if (const auto sealed = encrypt_backup(files, to, made->file); !sealed) return complain(sealed.error());
   if (const auto done = deliver(files, to, *made->file); !done) return complain(done.error());
-  for (const std::string& why : made->damage) remark(why + ". So this backup may lack acknowledged writes");
+  for (const std::string& why : made->damage)
+    remark(std::format("{}. So this backup may lack acknowledged writes", why));
   remark("save every survivor, and use the file with the highest rank, compared like a version number. It has all "
          "acknowledged writes if undamaged survivors hold more than a third of the weight");
   const std::string text = made->report(to.path, in.json());
@@ -224,7 +227,7 @@ int run_save(const invocation& in) {
   for (const std::string other : {"keep", "stale", "keyspace"})
     if (in.has("data-dir") && in.has(other))
       return complain(
-          usage("snapshot save: --" + other + " needs a running member, so it does not work with --data-dir"));
+          usage(std::format("snapshot save: --{} needs a running member, so it does not work with --data-dir", other)));
   destination to{.path = in.argument(1),
                  .keep = in.count("keep"),
                  .for_etcd = in.text("format") == "etcd",
@@ -242,16 +245,17 @@ int run_save(const invocation& in) {
     return complain(usage("snapshot save: --force only works without --keep, which gives each backup a new name"));
   if (is_stream(to.path)) {
     if (to.keep != 0)
-      return complain(usage("snapshot save: --keep needs a directory, and " + shown(to.path) + " is a stream"));
+      return complain(
+          usage(std::format("snapshot save: --keep needs a directory, and {} is a stream", shown(to.path))));
     auto stream = output_stream::open(to.path); // at once, so that the reader of a FIFO also ends after a failure
     if (!stream) return complain(stream.error());
     to.stream = std::move(*stream);
   } else if (to.keep != 0) {
     if (auto made = files.make_directory(to.path); !made) return complain(made.error());
   } else if (!in.has("force") && files.open(to.path, storage::file_system::mode::read).has_value()) {
-    return complain(
-        usage("snapshot save: " + shown(to.path) +
-              " exists already. Choose another name, use --force, or use --keep N for a directory of backups"));
+    return complain(usage(std::format("snapshot save: {} exists already. Choose another name, use --force, or use "
+                                      "--keep N for a directory of backups",
+                                      shown(to.path))));
   }
   if (in.has("data-dir")) return save_survivor(in, files, to);
   return run_client(in, [&](command_context& s) { return save(&s, &files, &to, in.has("stale")); });

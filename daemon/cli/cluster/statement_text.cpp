@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <exception>
+#include <format>
 #include <initializer_list>
 
 namespace quorumd::cli {
@@ -44,7 +45,8 @@ std::string other_fields(const object& o, std::initializer_list<std::string_view
 std::string keys_in(const object& o) {
   if (!o.contains("range_end")) return quoted_bytes(o, "key");
   const bool has_end = o.at("range_end") != "AA==";
-  return "the keys from " + quoted_bytes(o, "key") + (has_end ? " to before " + quoted_bytes(o, "range_end") : " on");
+  return std::format("the keys from {}{}", quoted_bytes(o, "key"),
+                     has_end ? std::format(" to before {}", quoted_bytes(o, "range_end")) : " on");
 }
 
 std::string pair_in(const value& v, bool has_value = true) {
@@ -60,8 +62,8 @@ std::string compare_in(const object& c) {
                                : *result == "LESS"    ? " < "
                                                       : " != ";
   for (const char* const subject : {"version", "create_revision", "mod_revision", "lease"})
-    if (c.contains(subject)) return subject + (" of " + keys_in(c)) + relation + number_in(c, subject);
-  return "value of " + keys_in(c) + relation + quoted_bytes(c, "value");
+    if (c.contains(subject)) return subject + (std::format(" of {}", keys_in(c))) + relation + number_in(c, subject);
+  return std::format("value of {}{}{}", keys_in(c), relation, quoted_bytes(c, "value"));
 }
 
 class statement_printer {
@@ -83,24 +85,26 @@ class statement_printer {
 
   void range(const object& r, const object& found) {
     const std::string count = number_in(found, "count");
-    const std::string summary = r.contains("range_end") ? count + " in the range" : count == "0" ? "absent" : "present";
-    line("get " + keys_in(r) + other_fields(r, {"key", "range_end"}) + ": " + summary);
+    const std::string summary = r.contains("range_end") ? std::format("{} in the range", count)
+                                : count == "0"          ? "absent"
+                                                        : "present";
+    line(std::format("get {}{}: {}", keys_in(r), other_fields(r, {"key", "range_end"}), summary));
     for (const value& v : list_in(found, "kvs")) line("  " + pair_in(v, !r.contains("keys_only")));
     if (found.contains("more")) line("  and others, beyond the limit");
   }
   void put(const object& p, const object& done) {
-    line("put " + pair_in(p, !p.contains("ignore_value")));
-    if (const value* const before = done.if_contains("prev_kv")) line("  replaced " + pair_in(*before));
+    line(std::format("put {}", pair_in(p, !p.contains("ignore_value"))));
+    if (const value* const before = done.if_contains("prev_kv")) line(std::format("  replaced {}", pair_in(*before)));
   }
   void deletion(const object& d, const object& done) {
-    line("del " + keys_in(d) + ": " + number_in(done, "deleted") + " deleted");
+    line(std::format("del {}: {} deleted", keys_in(d), number_in(done, "deleted")));
     for (const value& v : list_in(done, "prev_kvs")) line("  " + pair_in(v));
   }
   void transaction(const object& t, const object& done) {
     const bool succeeded = done.contains("succeeded");
     line(succeeded ? "txn: SUCCESS" : "txn: FAILURE");
     ++depth_;
-    for (const value& c : list_in(t, "compare")) line("if " + compare_in(c.as_object()));
+    for (const value& c : list_in(t, "compare")) line(std::format("if {}", compare_in(c.as_object())));
     const array& ran = list_in(t, succeeded ? "success" : "failure");
     for (std::size_t at = 0; at < ran.size(); ++at)
       operation(ran[at].as_object(), list_in(done, "responses").at(at).as_object());

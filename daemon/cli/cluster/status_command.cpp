@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <format>
 #include <vector>
 
 namespace quorumd::cli {
@@ -155,8 +156,9 @@ int show_verified(const command_context& s, std::span<const client::status_row> 
   if (code != config::exit_code::ok || v.whole()) return code;
   code = v.differ.empty() ? config::exit_code::unavailable : config::exit_code::corruption;
   return complain(error(code, v.differ.empty() ? text
-                                               : text + ". Keep the data directories, and replace the members that "
-                                                        "differ (docs/operating/troubleshooting.md)"));
+                                               : std::format("{}. Keep the data directories, and replace the members "
+                                                             "that differ (docs/operating/troubleshooting.md)",
+                                                             text)));
 }
 
 /// Whether every member that answered could be compared.
@@ -171,9 +173,9 @@ std::string packed_stores(std::span<const client::status_row> rows) {
   std::string list;
   for (const client::status_row& r : rows)
     if (r.has_store() && r.saved_bytes >= saved_bytes_min && r.store_memory_bytes() < r.store_bytes / 10 * 9)
-      list += (list.empty() ? "" : ", ") + size_text(static_cast<double>(r.store_memory_bytes())) + " at " +
-              escaped_text(r.name);
-  return list.empty() ? list : "Similar values are stored once, so the store takes " + list;
+      list += std::format("{}{} at {}", list.empty() ? "" : ", ",
+                          size_text(static_cast<double>(r.store_memory_bytes())), escaped_text(r.name));
+  return list.empty() ? list : std::format("Similar values are stored once, so the store takes {}", list);
 }
 
 coro::task<int> status(command_context* s, bool verified, bool checked) {
@@ -221,7 +223,7 @@ std::string status_table(std::span<const client::status_row> rows, std::size_t w
   std::string below;
   for (auto& line : lines) {
     if (line.size() > status_columns.size() && fitting.size() < status_columns.size()) { // there is no room for a note
-      below += line[1] + ": " + line.back() + "\n";
+      below += std::format("{}: {}\n", line[1], line.back());
       line.pop_back();
     }
     std::vector<std::string> narrow;

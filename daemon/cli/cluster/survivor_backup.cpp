@@ -16,6 +16,7 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <format>
 #include <span>
 #include <system_error>
 #include <utility>
@@ -63,8 +64,8 @@ storage::result<void> write_survivor(storage::file_system& files, node::survivor
 
 std::string survivor_backup::report(const std::string& path, bool json) const {
   if (!json)
-    return (path == "-" ? "standard output" : path) + ": " + grouped(file->size()) + " bytes from " +
-           escaped_text(member) + ", rank " + rank + ", revision " + grouped(revision) + ", hash " + hex64(hash) + "\n";
+    return std::format("{}: {} bytes from {}, rank {}, revision {}, hash {}\n", path == "-" ? "standard output" : path,
+                       grouped(file->size()), escaped_text(member), rank, grouped(revision), hex64(hash));
   json_writer w;
   w.begin_object().text("path", path).number("bytes", file->size()).number("index", index).text("member", member);
   w.text("rank", rank).number("revision", revision).text("hash", hex64(hash)).texts("damage", damage);
@@ -90,8 +91,7 @@ storage::result<survivor_backup> back_up_survivor(storage::file_system& files, c
   const auto& [epoch, at] = found->rank;
   return survivor_backup{.file = std::move(*file),
                          .member = found->member,
-                         .rank = std::to_string(epoch.value()) + "." + std::to_string(at.view.value()) + "." +
-                                 std::to_string(at.step),
+                         .rank = std::format("{}.{}.{}", epoch.value(), at.view.value(), at.step),
                          .index = found->info.mark.index.value(),
                          .revision = found->state.store->current().value(),
                          .hash = found->state.store->content_hash(),

@@ -54,11 +54,12 @@ voters_after::voters_after(const client::members_reply& now, const client::membe
 
 std::string voters_after::text() const {
   const std::size_t n = failures_survived();
-  std::string out = counted(names_.size(), "voter") + (names_.size() == 1 ? " is" : " are") + " left";
+  std::string out = std::format("{}{} left", counted(names_.size(), "voter"), names_.size() == 1 ? " is" : " are");
   if (!names_.empty()) out += " (" + listed(names_) + ")";
-  if (!unsound_.empty()) out += ", but " + listed(unsound_) + " cannot help to commit now (see 'quorumd status')";
-  if (!unsound_.empty() && !has_majority()) return out + ": the cluster would have no majority";
-  return out + ": the cluster survives " + (n == 0 ? std::string("no failure") : counted(n, "failure"));
+  if (!unsound_.empty())
+    out += std::format(", but {} cannot help to commit now (see 'quorumd status')", listed(unsound_));
+  if (!unsound_.empty() && !has_majority()) return std::format("{}: the cluster would have no majority", out);
+  return std::format("{}: the cluster survives {}", out, n == 0 ? std::string("no failure") : counted(n, "failure"));
 }
 
 std::string voters_after::json() const {

@@ -5,6 +5,7 @@
 
 #include <unistd.h>
 
+#include <format>
 #include <string>
 #include <utility>
 
@@ -96,7 +97,7 @@ std::string completions_of(const typed_line& line, bool for_bash) {
 int run_completion(const invocation& in) {
   const std::string& shell = in.argument(0);
   if (shell != "bash" && shell != "zsh" && shell != "fish")
-    return complain(usage("completion: expected bash, zsh or fish, and got " + shown(shell)));
+    return complain(usage(std::format("completion: expected bash, zsh or fish, and got {}", shown(shell))));
   if (!in.has("line")) return print(shell == "bash" ? bash_script : shell == "zsh" ? zsh_script : fish_script);
   ::alarm(completion_seconds_max);
   return print(completions_of(typed_line(in.text("line")), shell == "bash"));

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -267,7 +268,7 @@ std::string cluster_view::json(std::uint64_t after) const {
   w.key("hotstuff").begin_array();
   if (const client::hotstuff_report* h = health::hotstuff_in(rows)) {
     for (const std::string& line : hotstuff_lines(*h)) w.text(line);
-    w.text("the cluster " + health::survival_of(*h));
+    w.text(std::format("the cluster {}", health::survival_of(*h)));
   }
   w.end_array();
   append_put(w);

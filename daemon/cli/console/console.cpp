@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
+#include <format>
 #include <memory>
 #include <spawn.h>
 #include <system_error>
@@ -28,7 +29,8 @@ result<pid_t> start_other(const std::vector<std::string>& words) {
   const int failed = ::posix_spawnp(&pid, words.front().c_str(), nullptr, &how, arguments.get(), environ);
   ::posix_spawnattr_destroy(&how);
   if (failed != 0)
-    return error(config::exit_code::usage, words.front() + ": " + std::generic_category().message(failed));
+    return error(config::exit_code::usage,
+                 std::format("{}: {}", words.front(), std::generic_category().message(failed)));
   return pid;
 }
 
@@ -58,16 +60,15 @@ void open_browser(const std::string& address) {
   const std::string program = wanted == nullptr || *wanted == '\0' ? "xdg-open" : wanted;
   const auto started = start_other({program, address});
   if (started.has_error())
-    remark("no browser was started: " + started.error().message() + ". Open the address yourself");
+    remark(std::format("no browser was started: {}. Open the address yourself", started.error().message()));
 }
 
 int announce(const std::string& address, const console_options& o, bool as_json) {
   std::string line = address + "\n";
   if (as_json) line = json_writer().begin_object().text("url", address).boolean("write", o.write).end_object().line();
   const int code = print(line);
-  remark(std::string("the page ") +
-         (o.write ? "can change keys and the leader" : "only reads; --write lets it change keys") +
-         ". The address is its password. Ctrl-C ends it");
+  remark(std::format("the page {}. The address is its password. Ctrl-C ends it",
+                     o.write ? "can change keys and the leader" : "only reads; --write lets it change keys"));
   return code;
 }
 
@@ -79,9 +80,9 @@ coro::task<int> console(command_context* s, console_options o) {
 
   auto listening = s->network.listen(s->loop, {console_host, o.port});
   if (listening.has_error())
-    co_return complain(error(config::exit_code::configuration,
-                             std::string(console_host) + ":" + std::to_string(o.port) + ": " +
-                                 listening.error().message() + ". Choose another --port, or leave it out"));
+    co_return complain(
+        error(config::exit_code::configuration, std::format("{}:{}: {}. Choose another --port, or leave it out",
+                                                            console_host, o.port, listening.error().message())));
   const client::client_options options = with_members(s->options, *members);
   client::client_options yielding = options;
   yielding.bulk = true;
@@ -117,7 +118,7 @@ coro::task<int> console(command_context* s, console_options o) {
 
 int run_console(const invocation& in) {
   const std::uint64_t port = in.count("port");
-  if (port > UINT16_MAX) return complain(usage("console: --port " + std::to_string(port) + " is beyond 65535"));
+  if (port > UINT16_MAX) return complain(usage(std::format("console: --port {} is beyond 65535", port)));
   const console_options o{.port = static_cast<std::uint16_t>(port), .write = in.has("write"), .open = in.has("open")};
   return run_client(in, [&](command_context& s) { return console(&s, o); });
 }

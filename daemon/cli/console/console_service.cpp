@@ -10,6 +10,7 @@
 #include "wire/uri/uri.hpp"
 
 #include <algorithm>
+#include <format>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -32,7 +33,8 @@ http_response refusal(unsigned status, std::string_view why) {
 /// The error as the command line prints it.
 http_response failure(const client::call_error& e) {
   const bool unknown = e.code() == wire::request_errc::unknown;
-  return refusal(502, unknown ? e.message() + ". The change may have taken effect: look at the key" : e.message());
+  return refusal(502, unknown ? std::format("{}. The change may have taken effect: look at the key", e.message())
+                              : e.message());
 }
 
 http_response from(json_result r) {

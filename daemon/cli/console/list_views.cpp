@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <span>
 #include <utility>
 #include <vector>
@@ -110,7 +111,7 @@ coro::task<json_result> describe_account(command_context* s, kv::auth_question::
   append_key(w.begin_object(), name, name);
   append_names(w.key("roles"), a.names);
   w.text("built_in", built_in_right(name)).key("permissions").begin_array();
-  for (const kv::permission& p : a.permissions) w.text(std::string(name_of(p.type)) + ": " + range_text(p));
+  for (const kv::permission& p : a.permissions) w.text(std::format("{}: {}", name_of(p.type), range_text(p)));
   co_return w.end_array().end_object().take();
 }
 

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <format>
 #include <string>
 #include <vector>
 
@@ -41,20 +42,21 @@ constexpr std::array variables_of_other_clusters{"QUORUMD_CONTEXT",
 
 result<dev_options> dev_options_of(const invocation& in) {
   dev_options o{.members = in.count("members", 1), .set = in.all("set"), .skips_syncs = in.has("no-sync")};
-  if (o.members > config::members_max) return usage("dev: --members expects at most " + grouped(config::members_max));
+  if (o.members > config::members_max)
+    return usage(std::format("dev: --members expects at most {}", grouped(config::members_max)));
   for (const std::string& port : in.all("port")) {
     const std::uint64_t number = parse_number(port).value_or(0);
-    if (number > UINT16_MAX) return usage("dev: --port expects 1 to 65535 and got " + shown(port));
-    if (std::ranges::contains(o.client_ports, number)) return usage("dev: --port " + port + " is given twice");
+    if (number > UINT16_MAX) return usage(std::format("dev: --port expects 1 to 65535 and got {}", shown(port)));
+    if (std::ranges::contains(o.client_ports, number)) return usage(std::format("dev: --port {} is given twice", port));
     o.client_ports.push_back(static_cast<std::uint16_t>(number));
   }
   if (o.client_ports.size() > o.members) return usage("dev: there are more ports than members. Raise --members");
   for (const std::string& one : o.set)
     for (const char* const own : {"node.", "cluster.", "advertise.", "listen.peer=", "listen.client=", "listen.admin="})
       if (one.starts_with(own))
-        return usage("dev: --set " + shown(one) +
-                     ": 'dev' chooses names, directories and addresses itself. To choose "
-                     "them, use 'quorumd serve'");
+        return usage(std::format(
+            "dev: --set {}: 'dev' chooses names, directories and addresses itself. To choose them, use 'quorumd serve'",
+            shown(one)));
   return o;
 }
 
@@ -73,8 +75,8 @@ client::added_variables variables_for(const dev_cluster& c) {
 std::string dev_cluster_text(const dev_cluster& c) {
   std::string out;
   for (const char* const name : variables_of_other_clusters)
-    if (std::getenv(name) != nullptr) out += std::string("unset ") + name + '\n';
-  for (const auto& [name, value] : variables_for(c)) out += "export " + name + "=" + shell_word(value) + '\n';
+    if (std::getenv(name) != nullptr) out += std::format("unset {}\n", name);
+  for (const auto& [name, value] : variables_for(c)) out += std::format("export {}={}\n", name, shell_word(value));
   return out;
 }
 
@@ -99,8 +101,8 @@ void pause_for(std::chrono::milliseconds span) {
 int serve_until_signal(dev_cluster& c, bool json) {
   if (const int code = print(json ? dev_cluster_json(c) : dev_cluster_text(c)); code != config::exit_code::ok)
     return code;
-  remark("a throwaway cluster of " + counted(c.members().size(), "member") +
-         " is ready. Ctrl-C ends it and deletes its data");
+  remark(std::format("a throwaway cluster of {} is ready. Ctrl-C ends it and deletes its data",
+                     counted(c.members().size(), "member")));
   for (; !asked_to_end(); pause_for(std::chrono::milliseconds(100)))
     if (!c.supervise() && !asked_to_end())
       return complain(error(config::exit_code::unavailable, "no member runs any more"));
@@ -120,7 +122,7 @@ int serve_command_line(dev_cluster& c, const invocation& in) {
   if (command.left_processes())
     remark("the command has left processes in the background. They run on without the cluster");
   const auto code = command.outcome();
-  return code ? *code : complain(usage(words.front() + ": " + code.error().message()));
+  return code ? *code : complain(usage(std::format("{}: {}", words.front(), code.error().message())));
 }
 
 int run_dev_cluster(const invocation& in) {

@@ -28,7 +28,7 @@ constexpr std::chrono::seconds dev_restart_delay{2};
 std::string end_of_member(const member_process& m, int status) {
   const std::string& name = m.settings().node.name;
   if (WIFSIGNALED(status)) return std::format("{} was killed by signal {}", name, WTERMSIG(status));
-  if (WEXITSTATUS(status) == config::exit_code::ok) return name + " has stopped";
+  if (WEXITSTATUS(status) == config::exit_code::ok) return std::format("{} has stopped", name);
   return std::format("{} exited with {}: {}", name, WEXITSTATUS(status), m.last_words());
 }
 
@@ -129,7 +129,7 @@ result<config::settings> dev_cluster::settings_for(std::size_t member) const {
                                "listen.client=" + address(member),
                                "listen.peer=" + address(options_.members + member)};
   for (std::size_t i = 0; i < options_.members; ++i)
-    set.push_back("cluster.members." + name_of(i) + "=" + address(options_.members + i));
+    set.push_back(std::format("cluster.members.{}={}", name_of(i), address(options_.members + i)));
   set.insert(set.end(), options_.set.begin(), options_.set.end());
   // The environment is left out: QUORUMD_NODE_DATA_DIR or QUORUMD_CLUSTER_JOIN would be meant for a real node.
   auto settings = config::single_node(directory() / name_of(member), set, {}, config::this_host().memory_bytes);

@@ -12,6 +12,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <fstream>
 
 namespace quorumd::cli {
@@ -31,7 +32,8 @@ result<void> member_process::start(const daemon::serve_options& how) {
   const int why = errno;
   if (log >= 0) ::close(log);
   if (!runs())
-    return error(config::exit_code::unavailable, "cannot start " + settings_.node.name + ": " + std::strerror(why));
+    return error(config::exit_code::unavailable,
+                 std::format("cannot start {}: {}", settings_.node.name, std::strerror(why)));
   std::ofstream(file(".pid")) << pid_ << '\n';
   return {};
 }

@@ -16,6 +16,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <string>
 #include <string_view>
 
@@ -83,7 +84,7 @@ void remove_abandoned(const std::filesystem::path& parent) {
 
 scratch_directory::~scratch_directory() {
   if (!path_.empty() && !remove_scratch(path_.c_str()))
-    remark("some files in " + path_.string() + " cannot be removed");
+    remark(std::format("some files in {} cannot be removed", path_.string()));
   if (lock_ >= 0) ::close(lock_);
   if (janitor_ <= 0) return;
   ::kill(janitor_, SIGKILL);
@@ -94,8 +95,9 @@ result<void> scratch_directory::create() {
   const char* const named = std::getenv("TMPDIR");
   const auto parent = std::filesystem::absolute(named != nullptr && *named != '\0' ? named : "/tmp");
   const auto failed = [&parent] {
-    return error(config::exit_code::disk, "cannot create a directory in " + parent.string() + ": " +
-                                              std::strerror(errno) + ". Set TMPDIR to another directory");
+    return error(config::exit_code::disk,
+                 std::format("cannot create a directory in {}: {}. Set TMPDIR to another directory", parent.string(),
+                             std::strerror(errno)));
   };
   remove_abandoned(parent);
   std::string path = parent / (std::string(scratch_prefix) + "XXXXXX");

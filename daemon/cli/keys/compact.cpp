@@ -2,6 +2,8 @@
 #include "consensus/types/number.hpp"
 #include "daemon/cli/framework/command.hpp"
 
+#include <format>
+
 namespace quorumd::cli {
 namespace {
 
@@ -13,14 +15,15 @@ coro::task<int> compact(command_context* s, revision at) {
   if (s->json)
     json_writer(out).begin_object().number("compacted", at.value()).end_object();
   else
-    out = "compacted revision " + std::to_string(at.value());
+    out = std::format("compacted revision {}", at.value());
   co_return print(out + "\n");
 }
 
 int run_compact(const invocation& in) {
   const auto at = parse_number(in.argument(0));
   if (!at || *at == 0)
-    return complain(usage("compact: expected a revision, a number from 1, and got " + shown(in.argument(0))));
+    return complain(
+        usage(std::format("compact: expected a revision, a number from 1, and got {}", shown(in.argument(0)))));
   return run_client(in, [&](command_context& s) { return compact(&s, revision(*at)); });
 }
 

@@ -4,6 +4,7 @@
 #include "daemon/cli/keys/kv_output.hpp"
 #include "daemon/cli/keys/receipt_option.hpp"
 
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -50,7 +51,7 @@ coro::task<std::optional<int>> confirm_deletion(command_context* s, const del_op
   if (found != nullptr && found->count == 0) co_return std::nullopt;
   // A user may have the right to delete keys, but not to count them.
   const std::string keys = found != nullptr ? counted(found->count, "key") : "all these keys";
-  if (declines("KEY names nothing in particular, as after an empty variable. Delete " + keys + "?"))
+  if (declines(std::format("KEY names nothing in particular, as after an empty variable. Delete {}?", keys)))
     co_return config::exit_code::absent;
   co_return std::nullopt;
 }
@@ -77,7 +78,7 @@ coro::task<int> del(command_context* s, const del_options* o) {
     w.end_object();
     out += '\n';
   } else {
-    out = std::to_string(gone->deleted) + "\n";
+    out = std::format("{}\n", gone->deleted);
     for (const auto& v : gone->prev) append_line(out, o->how, shown_part::both, v);
   }
   const int code = print(out);

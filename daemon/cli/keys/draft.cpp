@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <fstream>
 
 namespace quorumd::cli {
@@ -36,7 +37,8 @@ draft::~draft() {
 result<void> draft::create(std::string_view key, std::string_view value) {
   std::string folder = std::filesystem::absolute(temporary_directory()) / "quorumd-edit-XXXXXX";
   const auto failed = [&folder] {
-    return error(config::exit_code::disk, folder + ": " + std::strerror(errno) + ". Set TMPDIR to another directory");
+    return error(config::exit_code::disk,
+                 std::format("{}: {}. Set TMPDIR to another directory", folder, std::strerror(errno)));
   };
   if (::mkdtemp(folder.data()) == nullptr) return failed();
   folder_ = folder;
@@ -53,12 +55,12 @@ std::vector<std::string> draft::editor() const {
   for (const char* const name : {"EDITOR", "VISUAL"})
     if (const char* const set = std::getenv(name); set != nullptr && *set != '\0') command = set;
   // The variable may have options. Without the trap, the shell would die of a Ctrl-C that the editor handles.
-  return {"/bin/sh", "-c", "trap : INT QUIT; " + command + " \"$1\"", "sh", file_};
+  return {"/bin/sh", "-c", std::format("trap : INT QUIT; {} \"$1\"", command), "sh", file_};
 }
 
 result<std::string> draft::read() const {
   auto text = coro::read_file_bytes(file_, kv::widest_limits.bytes);
-  if (!text) return usage("the edited file cannot be read: " + text.error().message());
+  if (!text) return usage(std::format("the edited file cannot be read: {}", text.error().message()));
   if (original_.ends_with('\n') || !text->ends_with('\n')) return std::move(*text);
   if (*text == original_ + '\n') return original_;
   if (original_.contains('\0')) return std::move(*text); // in binary data, the byte is no line end

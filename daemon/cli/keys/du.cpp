@@ -3,6 +3,7 @@
 #include "daemon/cli/framework/views/node_metrics.hpp"
 
 #include <algorithm>
+#include <format>
 #include <map>
 
 namespace quorumd::cli {
@@ -80,8 +81,9 @@ coro::task<int> show_usage(command_context* s, const invocation* in) {
   rows.resize(std::min<std::uint64_t>(rows.size(), in->count("limit", UINT64_MAX)));
   const int code = print(s->json ? usage_json(rows, total) : usage_table(rows, total, in->has("memory")));
   if (!s->json && !in->has("memory") && memory_bytes_of(total) < (total.bytes + total.history_bytes) / 10 * 9)
-    remark("Similar values are stored once, so all this takes " +
-           size_text(static_cast<double>(memory_bytes_of(total))) + " of memory. --memory shows that for each prefix");
+    remark(std::format(
+        "Similar values are stored once, so all this takes {} of memory. --memory shows that for each prefix",
+        size_text(static_cast<double>(memory_bytes_of(total)))));
   co_return code;
 }
 

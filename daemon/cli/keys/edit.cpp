@@ -5,6 +5,7 @@
 #include "daemon/client/guard/guarded_command.hpp"
 
 #include <chrono>
+#include <format>
 #include <string>
 #include <utility>
 
@@ -27,13 +28,13 @@ coro::task<result<int>> run_editor(coro::loop* l, const draft* d) {
     co_await l->timers().sleep_for(std::chrono::milliseconds(10)); // signals and the guard's reports wake no loop
   }
   const auto code = editor.outcome();
-  if (!code) co_return usage("the editor did not start: " + code.error().message());
+  if (!code) co_return usage(std::format("the editor did not start: {}", code.error().message()));
   if (asked_to_end()) co_return usage("a signal ended the editor");
   co_return *code;
 }
 
 void keep_draft(draft& d) {
-  remark("your text is kept in " + d.keep());
+  remark(std::format("your text is kept in {}", d.keep()));
 }
 
 coro::task<int> write_edit(command_context* s, const edited_key* was, std::string value, draft* d) {
@@ -63,11 +64,11 @@ coro::task<int> edit_key(command_context* s, edited_key was) {
   const result<int> ended = co_await run_editor(&s->loop, &d);
   const std::string failure = !ended        ? ended.error().message()
                               : *ended == 0 ? ""
-                                            : "the editor exited with " + std::to_string(*ended);
+                                            : std::format("the editor exited with {}", *ended);
   const result<std::string> value = d.read();
   const bool is_changed = !value || *value != was.value;
   if (!failure.empty() || !value) {
-    complain((failure.empty() ? value.error().message() : failure) + ". Nothing was changed");
+    complain(std::format("{}. Nothing was changed", failure.empty() ? value.error().message() : failure));
     if (is_changed) keep_draft(d);
     co_return ended&& was_ended_by_ctrl_c(*ended) ? *ended : config::exit_code::absent;
   }

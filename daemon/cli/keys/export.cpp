@@ -5,6 +5,8 @@
 
 #include <unistd.h>
 
+#include <format>
+
 namespace quorumd::cli {
 namespace {
 
@@ -22,9 +24,10 @@ coro::task<client::call_result> count_keys(command_context* s, const client::ran
 }
 
 std::string lost_revision(revision at) {
-  return "revision " + std::to_string(at.value()) +
-         " was compacted during the export. The node keeps it until its history has grown by history.pinned_bytes_max, "
-         "or until the node restarts. Export faster, or raise history.pinned_bytes_max or history.keep_revisions";
+  return std::format("revision {} was compacted during the export. The node keeps it until its history has grown by "
+                     "history.pinned_bytes_max, or until the node restarts. Export faster, or raise "
+                     "history.pinned_bytes_max or history.keep_revisions",
+                     at.value());
 }
 
 coro::task<int> export_pairs(command_context* s, client::range_pages::what w, pair_format format, bool with_bar,
@@ -68,9 +71,9 @@ coro::task<int> export_pairs(command_context* s, client::range_pages::what w, pa
   }
   bar.clear();
   if (leased != 0)
-    remark("the export has " + counted(leased, "key") +
-           " with a lease, but no leases. After an import such keys never expire, and their locks block for ever. Add "
-           "--skip-leased, or use 'quorumd snapshot save'");
+    remark(std::format("the export has {} with a lease, but no leases. After an import such keys never expire, and "
+                       "their locks block for ever. Add --skip-leased, or use 'quorumd snapshot save'",
+                       counted(leased, "key")));
   co_return code;
 }
 

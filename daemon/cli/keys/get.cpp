@@ -7,6 +7,7 @@
 #include "daemon/receipt/statement.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -25,7 +26,7 @@ struct get_options {
 };
 
 int print_count(const command_context& s, const kv::range_reply& found) {
-  if (!s.json) return print(std::to_string(found.count) + "\n");
+  if (!s.json) return print(std::format("{}\n", found.count));
   json_writer w;
   return print(
       w.begin_object().number("revision", found.revision.value()).number("count", found.count).end_object().line());
@@ -79,7 +80,7 @@ class get_printer {
       out_ += '\n';
     }
     if (!flush() || found_ != 0 || !options_.single) return code_;
-    if (!json_) complain("no key " + shown(options_.key));
+    if (!json_) complain(std::format("no key {}", shown(options_.key)));
     return config::exit_code::absent;
   }
   [[nodiscard]] int code() const { return code_; }
@@ -102,8 +103,8 @@ coro::task<void> tell_of_prefix(command_context* s, std::string key) {
   const client::call_result answer = co_await s->call(std::move(body));
   const auto* found = body_of<kv::range_reply>(answer);
   if (found != nullptr && found->count != 0)
-    remark(counted(found->count, "key") + (found->count == 1 ? " begins" : " begin") + " with " + shown(key) +
-           ": --prefix reads them");
+    remark(std::format("{}{} with {}: --prefix reads them", counted(found->count, "key"),
+                       found->count == 1 ? " begins" : " begin", shown(key)));
 }
 
 coro::task<int> get(command_context* s, get_options o) {

@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -17,8 +18,8 @@ std::string folder_for_held_text() {
 
 error held_text_failure() {
   const std::string why = std::strerror(errno);
-  return usage("this input needs a temporary file in " + folder_for_held_text() + ": " + why +
-               ". Set TMPDIR to another directory");
+  return usage(std::format("this input needs a temporary file in {}: {}. Set TMPDIR to another directory",
+                           folder_for_held_text(), why));
 }
 
 } // namespace

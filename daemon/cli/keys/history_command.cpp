@@ -3,6 +3,8 @@
 #include "daemon/cli/framework/terminal/time_text.hpp"
 #include "daemon/client/key_versions.hpp"
 
+#include <format>
+
 namespace quorumd::cli {
 
 namespace {
@@ -10,8 +12,8 @@ namespace {
 std::string history_line(const kv::key_value_view& v, const kv::time_span& when, bool json) {
   const std::string time = span_text(when);
   if (!json)
-    return std::to_string(v.mod_revision.value()) + '\t' + (time.empty() ? "unknown" : time) +
-           (v.version == 0 ? "\tDELETE\n" : "\tPUT\t" + escaped_text(v.value) + '\n');
+    return std::format("{}\t{}{}", v.mod_revision.value(), time.empty() ? "unknown" : time,
+                       v.version == 0 ? "\tDELETE\n" : "\tPUT\t" + escaped_text(v.value) + '\n');
   json_writer w;
   w.begin_object()
       .number("revision", v.mod_revision.value())
@@ -36,7 +38,7 @@ coro::task<int> list_history(command_context* s, std::string key, std::uint64_t 
     left -= std::min<std::uint64_t>(left, page.kvs.size());
     if (page.more && !page.kvs.empty()) continue;
     if (page.history->compacted && (page.kvs.empty() || page.kvs.back().version != 1))
-      remark("the history before revision " + std::to_string(page.history->compacted.value()) + " is compacted");
+      remark(std::format("the history before revision {} is compacted", page.history->compacted.value()));
     co_return last ? code : config::exit_code::absent;
   }
   co_return code;

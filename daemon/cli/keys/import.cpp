@@ -11,6 +11,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <optional>
 #include <set>
 #include <utility>
@@ -50,7 +51,7 @@ class input_file {
     for (;;) {
       const ssize_t n = ::read(fd_, out.data(), out.size());
       if (n < 0 && errno == EINTR) continue;
-      if (n < 0) return usage(name_ + ": " + std::strerror(errno));
+      if (n < 0) return usage(std::format("{}: {}", name_, std::strerror(errno)));
       out.resize(static_cast<std::size_t>(n));
       return out;
     }
@@ -92,9 +93,9 @@ class importer {
     if (code != wire::request_errc::refused && code != wire::request_errc::invalid)
       fail(opened.error().message());
     else
-      remark("a member runs a version without sessions, so the import pauses for --timeout after each put without an "
-             "answer (" +
-             opened.error().message() + ")");
+      remark(std::format("a member runs a version without sessions, so the import pauses for --timeout after each put "
+                         "without an answer ({})",
+                         opened.error().message()));
   }
 
   /// Starts a put for every pair, until the input ends or an error occurs.
@@ -119,7 +120,7 @@ class importer {
     while (failure_.empty()) {
       auto pair = lines_.next();
       if (pair.has_error()) {
-        bad_input_ = usage(input_.name() + ": " + pair.error().message());
+        bad_input_ = usage(std::format("{}: {}", input_.name(), pair.error().message()));
         co_return;
       }
       if (!*pair) co_return;
@@ -208,13 +209,13 @@ class importer {
     for (const std::string& note : lines_.notes()) remark(note);
     repeated_ += session_.client.counters().repeats;
     if (repeated_ != 0)
-      remark(counted(repeated_, "put") + " without an answer " + (repeated_ == 1 ? "was" : "were") +
-             " sent again; each takes effect once");
+      remark(std::format("{} without an answer {} sent again; each takes effect once", counted(repeated_, "put"),
+                         repeated_ == 1 ? "was" : "were"));
     std::string out;
     if (session_.json)
       json_writer(out).begin_object().number("acknowledged", acknowledged_).number("repeated", repeated_).end_object();
     else
-      out = "acknowledged " + std::to_string(acknowledged_);
+      out = std::format("acknowledged {}", acknowledged_);
     const int printed = print(out + "\n");
     if (!failure_.empty()) return config::exit_code::unavailable;
     return bad_input_ ? bad_input_->exit_code() : printed;
@@ -247,7 +248,7 @@ coro::task<int> import(command_context* s, const input_file* in, pair_options op
 
 int run_import(const invocation& in) {
   const input_file file(in.argument(0));
-  if (!file.open()) return complain(usage(in.argument(0) + ": " + std::strerror(errno)));
+  if (!file.open()) return complain(usage(std::format("{}: {}", in.argument(0), std::strerror(errno))));
   const std::string name = in.text("format");
   const auto format = name == "jsonl"  ? pair_format::jsonl
                       : name == "json" ? pair_format::json

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <format>
 #include <map>
 #include <utility>
 
@@ -34,8 +35,8 @@ class dump_entries {
     static constexpr std::array others{"lease", "flags", "session", "namespace", "partition"};
     const bool is_data = std::ranges::count(data, name) != 0;
     if (!is_data && std::ranges::count(others, name) == 0) return {};
-    if (is_data && !is_string) return "the " + name + " must be a string";
-    return fields_.emplace(name, std::move(text)).second ? "" : "the " + name + " is given twice";
+    if (is_data && !is_string) return std::format("the {} must be a string", name);
+    return fields_.emplace(name, std::move(text)).second ? "" : std::format("the {} is given twice", name);
   }
 
   /// Ends the entry. Returns nothing if it is left out.
@@ -43,7 +44,7 @@ class dump_entries {
     auto fields = std::exchange(fields_, {});
     const auto is_set = [&](const char* name) { return !fields[name].empty() && fields[name] != "0"; };
     if (from == dump_source::consul && !fields.contains("flags"))
-      return usage(std::string(known_dumps) + ". For other pairs, put one object in each line and add --format jsonl");
+      return usage(std::format("{}. For other pairs, put one object in each line and add --format jsonl", known_dumps));
     const std::string space = fields["partition"] + "/" + fields["namespace"];
     if (std::exchange(space_, space).value_or(space) != space)
       return usage("the keys are from several namespaces, and could overwrite each other. Export each by itself");
@@ -64,10 +65,10 @@ class dump_entries {
   [[nodiscard]] std::vector<std::string> notes() const {
     std::vector<std::string> out;
     if (leased_ != 0)
-      out.push_back("keys with a lease or a session were left out, because they would never end (" +
-                    counted(leased_, "key") + ", the first is " + first_leased_ +
-                    "). To store them for good, remove that member from their entries");
-    if (flagged_ != 0) out.push_back("Consul's flags were not stored (" + counted(flagged_, "key") + ")");
+      out.push_back(std::format("keys with a lease or a session were left out, because they would never end ({}, the "
+                                "first is {}). To store them for good, remove that member from their entries",
+                                counted(leased_, "key"), first_leased_));
+    if (flagged_ != 0) out.push_back(std::format("Consul's flags were not stored ({})", counted(flagged_, "key")));
     return out;
   }
 
@@ -79,10 +80,10 @@ class dump_entries {
 
   static result<std::string> bytes_of(const field_map& fields, const std::string& name, bool is_base64) {
     const auto found = fields.find(fields.contains(name) ? name : name + "_base64");
-    if (found == fields.end()) return usage("the member \"" + name + "\" is missing");
+    if (found == fields.end()) return usage(std::format("the member \"{}\" is missing", name));
     if (!is_base64 && found->first == name) return found->second;
     auto bytes = from_canonical_base64(found->second);
-    if (!bytes) return usage("the " + name + " " + shown(found->second) + " is not base64");
+    if (!bytes) return usage(std::format("the {} {} is not base64", name, shown(found->second)));
     return std::move(*bytes);
   }
 
@@ -255,7 +256,8 @@ result<void> json_dump::parse_some(std::string_view& text) {
   text.remove_prefix(taken.size());
   // An error in this piece comes again after the replay. So the entries before it count, however the input is cut.
   const bool replays = handler.knows_source() && handler.has_skipped();
-  if (ec && !replays) return usage(handler.objection.empty() ? "this is not JSON: " + ec.message() : handler.objection);
+  if (ec && !replays)
+    return usage(handler.objection.empty() ? std::format("this is not JSON: {}", ec.message()) : handler.objection);
   in_document_ = !events.done() && (in_document_ || taken.find_first_not_of(" \t\r\n") != std::string_view::npos);
   if (!handler.knows_source() || handler.has_skipped()) {
     if (const auto kept = held_.append(taken); !kept) return kept;
@@ -300,7 +302,7 @@ result<std::optional<json_pair>> json_dump::next(std::string_view& input, bool i
 
 std::string json_dump::place(std::uint64_t lines_before) const {
   const std::uint64_t entry = parser_->events.handler().number;
-  return "line " + std::to_string(lines_before + line_) + (entry == 0 ? "" : ", entry " + std::to_string(entry));
+  return std::format("line {}{}", lines_before + line_, entry == 0 ? "" : std::format(", entry {}", entry));
 }
 
 std::vector<std::string> json_dump::notes() const {

@@ -2,6 +2,8 @@
 
 #include "daemon/kv/command.hpp"
 
+#include <format>
+
 namespace quorumd::cli {
 
 result<client::key_range> key_range_of(const invocation& in) {
@@ -9,7 +11,8 @@ result<client::key_range> key_range_of(const invocation& in) {
   const bool prefix = in.has("prefix");
   const bool from = in.has("from-key");
   const bool to = in.has("range-end");
-  if (prefix + from + to > 1) return usage(name + "--prefix, --range-end and --from-key cannot be combined");
+  if (prefix + from + to > 1)
+    return usage(std::format("{}--prefix, --range-end and --from-key cannot be combined", name));
   client::key_range out{in.argument(0), {}};
   const std::string zero(1, '\0'); // the lowest key; as an end, the end of all keys
   if (out.key.empty()) {
@@ -20,8 +23,9 @@ result<client::key_range> key_range_of(const invocation& in) {
   if (from) out.range_end = zero;
   if (to) {
     out.range_end = in.text("range-end");
-    if (out.range_end.empty()) return usage(name + "--range-end is empty. For all keys from KEY on, use --from-key");
-    if (out.range_end <= out.key) return usage(name + "--range-end must be greater than KEY");
+    if (out.range_end.empty())
+      return usage(std::format("{}--range-end is empty. For all keys from KEY on, use --from-key", name));
+    if (out.range_end <= out.key) return usage(std::format("{}--range-end must be greater than KEY", name));
   }
   return out;
 }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <optional>
 #include <string>
 #include <utility>
@@ -45,7 +46,7 @@ coro::task<client::call_result> ask(command_context* s, kv::lease_question q) {
 }
 
 int no_such_lease(lease_id id) {
-  complain("there is no lease " + hex64(id.value()));
+  complain(std::format("there is no lease {}", hex64(id.value())));
   return config::exit_code::absent;
 }
 
@@ -63,7 +64,7 @@ coro::task<int> show_time(command_context* s, lease_id id, bool keys) {
     if (!begun) {
       const auto left = static_cast<std::uint64_t>(a->ttl_s);
       const auto granted = static_cast<std::uint64_t>(a->granted_ttl_s);
-      text = std::to_string(left) + " s of " + std::to_string(granted) + " s are left\n";
+      text = std::format("{} s of {} s are left\n", left, granted);
       w.begin_object().text("id", hex64(id.value())).number("ttl_s", left).number("granted_ttl_s", granted);
       if (keys) w.key("keys").begin_array();
     }
@@ -109,14 +110,14 @@ coro::task<int> keep_alive(command_context* s, lease_id id, bool once) {
     const coro::duration pause = life.pause();
     if (answer.has_error()) {
       if (once || answer.error().refuses_log_in()) co_return complain(answer.error());
-      if (!std::exchange(lost, true)) remark(answer.error().message() + ". Trying again");
+      if (!std::exchange(lost, true)) remark(std::format("{}. Trying again", answer.error().message()));
       co_await s->loop.timers().sleep_for(pause);
       continue;
     }
     lost = false;
     if (life.has_ended()) co_return no_such_lease(id);
     s->client.remember_owner();
-    std::string line = "renewed for " + std::to_string(*answer) + " s\n";
+    std::string line = std::format("renewed for {} s\n", *answer);
     if (s->json)
       line = json_writer().begin_object().number("ttl_s", static_cast<std::uint64_t>(*answer)).end_object().line();
     int code = config::exit_code::ok;
@@ -137,8 +138,8 @@ int run_grant(const invocation& in) {
   const auto ttl = seconds_in(in.argument(1));
   if (!ttl || *ttl <= 0) {
     const std::string why = config::duration_hint(in.argument(1));
-    return complain(usage("lease grant: expected a time such as 60 (seconds), 90s or 5m, and got " +
-                          shown(in.argument(1)) + (why.empty() ? "" : ": " + why)));
+    return complain(usage(std::format("lease grant: expected a time such as 60 (seconds), 90s or 5m, and got {}{}",
+                                      shown(in.argument(1)), why.empty() ? "" : ": " + why)));
   }
   kv::grant_lease g{.id = {}, .ttl_s = *ttl};
   if (in.has("id")) {
@@ -157,13 +158,14 @@ int run_lease(const invocation& in) {
     return complain(no_such_action(in.command(), action));
   for (const auto& [option, of] : {std::pair("id", "grant"), std::pair("keys", "ttl"), std::pair("once", "keep-alive")})
     if (in.has(option) && action != of)
-      return complain(usage("lease " + action + ": --" + option + " is for 'lease " + of + "'"));
+      return complain(usage(std::format("lease {}: --{} is for 'lease {}'", action, option, of)));
   const std::size_t wanted = lists ? 1 : 2;
   if (in.argument_count() > wanted)
-    return complain(usage("lease " + action + ": " + shown(in.argument(wanted)) + " is one argument too many"));
+    return complain(usage(std::format("lease {}: {} is one argument too many", action, shown(in.argument(wanted)))));
   if (in.argument_count() < wanted)
-    return complain(usage("lease " + action + ": " +
-                          (action == "grant" ? "TTL is missing, such as 60 (seconds), 90s or 5m" : "ID is missing")));
+    return complain(
+        usage(std::format("lease {}: {}", action,
+                          action == "grant" ? "TTL is missing, such as 60 (seconds), 90s or 5m" : "ID is missing")));
   if (lists) return run_client(in, [](command_context& s) { return list(&s); });
   if (action == "grant") return run_grant(in);
   const auto id = lease_named(in.argument(1));

@@ -33,9 +33,10 @@ struct claim_wanted {
 };
 
 std::string held_text(const std::string& name, const std::optional<client::claim_holder>& by) {
-  if (!by) return shown(name) + " is held";
+  if (!by) return std::format("{} is held", shown(name));
   return std::format("{} is held by {}{}", shown(name), escaped_text(by->value.empty() ? by->key : by->value),
-                     by->has_lease ? "" : " (the key " + shown(by->key) + " has no lease, so it never expires)");
+                     by->has_lease ? ""
+                                   : std::format(" (the key {} has no lease, so it never expires)", shown(by->key)));
 }
 
 int complain_of_claim(const client::claim_failure& f, const std::string& name) {
@@ -69,9 +70,9 @@ coro::task<int> run_held(client::claim* held, const claim_wanted* w) {
   const auto failed = co_await held->run(&command, w->kill_after);
   if (failed) co_return complain_of_claim(*failed, w->name);
   if (command.left_processes())
-    remark("the command has left processes in the background. They run on without " + shown(w->name));
+    remark(std::format("the command has left processes in the background. They run on without {}", shown(w->name)));
   const auto code = command.outcome();
-  co_return code ? *code : complain(usage(w->command.front() + ": " + code.error().message()));
+  co_return code ? *code : complain(usage(std::format("{}: {}", w->command.front(), code.error().message())));
 }
 
 coro::task<int> hold(client::claim* held, const claim_wanted* w) {
@@ -98,7 +99,7 @@ int say_held(const command_context& s, const client::claim& held, const claim_wa
 
 coro::task<int> with_claim(command_context* s, client::claim* mine, const claim_wanted* w, bool elected) {
   const coro::time_point until = w->wait_max ? s->loop.now() + *w->wait_max : coro::time_point::max();
-  const auto say_waiting = [w](const auto& by) { remark(held_text(w->name, by) + ". Waiting for it"); };
+  const auto say_waiting = [w](const auto& by) { remark(std::format("{}. Waiting for it", held_text(w->name, by))); };
   client::claim::outcome failed = co_await mine->enter();
   if (!failed) failed = co_await mine->wait(until, say_waiting);
   if (failed) co_return complain_of_claim(*failed, w->name);
@@ -169,21 +170,21 @@ std::string this_holder() {
   char host[256] = {};
   ::gethostname(host, sizeof host - 1);
   const std::string since = coro::utc_text(static_cast<std::uint64_t>(std::time(nullptr)) * 1000);
-  return std::string(host) + ", process " + std::to_string(::getpid()) + ", since " + since;
+  return std::format("{}, process {}, since {}", host, ::getpid(), since);
 }
 
 result<claim_wanted> claim_of(const invocation& in, std::size_t command_from) {
   claim_wanted w{.name = in.argument(0), .value = {}, .ttl = std::chrono::seconds(60), .command = {}};
-  if (w.name.empty()) return usage(std::string(in.command().name) + ": the name is empty");
+  if (w.name.empty()) return usage(std::format("{}: the name is empty", in.command().name));
   const auto ttl = in.duration("ttl", std::chrono::seconds(60));
   w.ttl = std::chrono::seconds((ttl.count() + 999) / 1000);
   if (in.has("try") && in.has("wait"))
-    return usage(std::string(in.command().name) + ": --try does not wait. Use either --try or --wait");
+    return usage(std::format("{}: --try does not wait. Use either --try or --wait", in.command().name));
   if (in.has("wait") || in.has("timeout")) w.wait_max = in.duration(in.has("wait") ? "wait" : "timeout", {});
   if (in.has("try")) w.wait_max = std::chrono::milliseconds(0);
   for (std::size_t i = command_from; i < in.argument_count(); ++i) w.command.push_back(in.argument(i));
   if (in.has("kill-after")) {
-    if (w.command.empty()) return usage(std::string(in.command().name) + ": --kill-after needs a COMMAND");
+    if (w.command.empty()) return usage(std::format("{}: --kill-after needs a COMMAND", in.command().name));
     w.kill_after = std::min<std::chrono::milliseconds>(in.duration("kill-after", {}), std::chrono::years(1));
   }
   return w;

@@ -8,6 +8,7 @@
 #include "wire/tls/client_network.hpp"
 
 #include <cmath>
+#include <format>
 
 namespace quorumd::cli {
 namespace {
@@ -31,14 +32,15 @@ result<way_to_cluster> way_to_target(invocation in) {
 result<std::pair<std::string, std::string>> prefixes_of(const invocation& in) {
   const std::string rename = in.text("rename", "=");
   const std::size_t equals = rename.find('=');
-  if (equals == std::string::npos) return usage("mirror: --rename expects OLD=NEW and got " + shown(rename));
+  if (equals == std::string::npos)
+    return usage(std::format("mirror: --rename expects OLD=NEW and got {}", shown(rename)));
   const std::string old = rename.substr(0, equals);
   const std::string from = in.text("prefix", old);
   if (!from.starts_with(old)) return usage("mirror: --prefix must begin with the prefix that --rename replaces");
   const std::string to = rename.substr(equals + 1) + from.substr(old.size());
   for (const std::string_view own : mirror::left_out)
     if (from.starts_with(own) || to.starts_with(own))
-      return usage("mirror: the keys below " + shown(own) + " describe one cluster, and are not copied");
+      return usage(std::format("mirror: the keys below {} describe one cluster, and are not copied", shown(own)));
   return std::pair(from, to);
 }
 
@@ -62,16 +64,16 @@ std::string standing_text(const mirror::standing& s, bool json) {
   }
   if (m.revision == 0) return "copying: the first copy is not whole yet\n";
   if (s.is_equal == true)
-    return "equal at revision " + grouped(n(m.revision)) + " of the source: " + grouped(n(m.keys)) +
-           (m.state == mirror::mark::phase::leased ? " keys, with their leases\n" : " keys\n");
+    return std::format("equal at revision {} of the source: {}{}", grouped(n(m.revision)), grouped(n(m.keys)),
+                       m.state == mirror::mark::phase::leased ? " keys, with their leases\n" : " keys\n");
   if (m.has_ended() && lag == 0)
-    return "ended at revision " + grouped(n(m.revision)) + " of the source, with " + grouped(n(m.keys)) + " keys" +
-           (s.is_equal ? ". The two sides differ now\n" : "\n");
-  out = std::string(m.has_ended() ? "ended" : m.state_name()) + ": the copy has revision " + grouped(n(m.revision)) +
-        " of " + grouped(n(s.source_revision)) + ". Its lag is " + grouped(lag) + " revisions and at most " +
-        grouped(n(std::llround(std::ceil(s.lag_seconds)))) + " s\n";
+    return std::format("ended at revision {} of the source, with {} keys{}", grouped(n(m.revision)), grouped(n(m.keys)),
+                       s.is_equal ? ". The two sides differ now\n" : "\n");
+  out = std::format("{}: the copy has revision {} of {}. Its lag is {} revisions and at most {} s\n",
+                    m.has_ended() ? "ended" : m.state_name(), grouped(n(m.revision)), grouped(n(s.source_revision)),
+                    grouped(lag), grouped(n(std::llround(std::ceil(s.lag_seconds)))));
   if (m.whole_at != 0)
-    out += "Until the new copy is whole, read the target at its revision " + std::to_string(m.whole_at) + "\n";
+    out += std::format("Until the new copy is whole, read the target at its revision {}\n", m.whole_at);
   return out;
 }
 
@@ -81,7 +83,7 @@ int carry_out(const mirror::plan& p, const invocation& in) {
     if (question && declines(*question)) return config::exit_code::absent;
     return print(standing_text(in.has("status") ? mirror::status(p) : mirror::run(p), in.json()));
   } catch (const mirror::failure& why) {
-    return complain(error(config::exit_code::unavailable, std::string("mirror: ") + why.what()));
+    return complain(error(config::exit_code::unavailable, std::format("mirror: {}", why.what())));
   }
 }
 

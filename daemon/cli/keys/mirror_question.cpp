@@ -3,6 +3,8 @@
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/replication/mirror/key_span.hpp"
 
+#include <format>
+
 namespace quorumd::cli {
 namespace {
 
@@ -20,8 +22,8 @@ std::optional<std::string> overwrite_question(const mirror::plan& p) {
   if (keys_of_side(p.from) != 0) return std::nullopt;
   const std::uint64_t in_target = keys_of_side(p.to);
   if (in_target == 0) return std::nullopt;
-  return "The source is empty. Delete the target's " + counted(in_target, "key") +
-         (p.to.prefix.empty() ? "" : " under " + shown(p.to.prefix)) + "?";
+  return std::format("The source is empty. Delete the target's {}{}?", counted(in_target, "key"),
+                     p.to.prefix.empty() ? "" : std::format(" under {}", shown(p.to.prefix)));
 }
 
 } // namespace quorumd::cli

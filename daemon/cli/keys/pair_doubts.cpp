@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 namespace quorumd::cli {
 namespace {
@@ -44,8 +45,7 @@ bool has_usual_title(std::string_view field) {
 }
 
 std::string lines_text(std::uint64_t first, std::uint64_t count) {
-  return count == 1 ? "line " + std::to_string(first)
-                    : counted(count, "line") + ", the first is " + std::to_string(first);
+  return count == 1 ? std::format("line {}", first) : std::format("{}, the first is {}", counted(count, "line"), first);
 }
 
 } // namespace
@@ -92,32 +92,38 @@ std::vector<std::string> pair_doubts::notes() const {
     out.emplace_back(
         "the first line has a tab, so the file was read as key<TAB>value. --format chooses another format");
   if (has_title())
-    out.push_back("line " + std::to_string(pairs_.first) + " looks like a title, and was stored as the key " +
-                  shown(first_key_) + ". If it is one, delete that key. --title leaves the first line out");
+    out.push_back(std::format("line {} looks like a title, and was stored as the key {}. If it is one, delete that "
+                              "key. --title leaves the first line out",
+                              pairs_.first, shown(first_key_)));
   if (empty_title_.count != 0)
-    out.push_back("the empty cells of line " + std::to_string(empty_title_.first) +
-                  " were taken as the title. If the title stands below them, remove that line");
+    out.push_back(std::format(
+        "the empty cells of line {} were taken as the title. If the title stands below them, remove that line",
+        empty_title_.first));
   if (above_titles_.count != 0)
-    out.push_back("the rows above the titles 'key' and 'value' were left out (" +
-                  lines_text(above_titles_.first, above_titles_.count) + ")");
+    out.push_back(std::format("the rows above the titles 'key' and 'value' were left out ({})",
+                              lines_text(above_titles_.first, above_titles_.count)));
   if (trimmed_.count != 0)
-    out.push_back("spaces around keys and values were removed (" + lines_text(trimmed_.first, trimmed_.count) +
-                  "). To store them, put the field in quotes, or add --spaces keep");
+    out.push_back(std::format(
+        "spaces around keys and values were removed ({}). To store them, put the field in quotes, or add --spaces keep",
+        lines_text(trimmed_.first, trimmed_.count)));
   if (kept_spaces_.count != 0)
-    out.push_back("spaces around keys and values were stored (" + lines_text(kept_spaces_.first, kept_spaces_.count) +
-                  "). --spaces trim removes them");
+    out.push_back(std::format("spaces around keys and values were stored ({}). --spaces trim removes them",
+                              lines_text(kept_spaces_.first, kept_spaces_.count)));
   if (last_tabs_.count != 0)
-    out.push_back("tabs after the value were left out (" + lines_text(last_tabs_.first, last_tabs_.count) +
-                  "). Write a tab that belongs to the value as \\t");
+    out.push_back(std::format("tabs after the value were left out ({}). Write a tab that belongs to the value as \\t",
+                              lines_text(last_tabs_.first, last_tabs_.count)));
   if (lone_crs_.count != 0)
-    out.push_back("a CR was stored as part of a key or value (" + lines_text(lone_crs_.first, lone_crs_.count) +
-                  "). If it ends a line, delete those keys, and save the file with LF as its line end");
+    out.push_back(std::format("a CR was stored as part of a key or value ({}). If it ends a line, delete those keys, "
+                              "and save the file with LF as its line end",
+                              lines_text(lone_crs_.first, lone_crs_.count)));
   if (quoted_.count != 0)
-    out.push_back("a spreadsheet seems to have added quotes (" + lines_text(quoted_.first, quoted_.count) +
-                  "). They were stored too. --format csv removes them");
+    out.push_back(
+        std::format("a spreadsheet seems to have added quotes ({}). They were stored too. --format csv removes them",
+                    lines_text(quoted_.first, quoted_.count)));
   if (other_encoding_.count != 0)
-    out.push_back("the file is not UTF-8 (" + lines_text(other_encoding_.first, other_encoding_.count) +
-                  "). Its bytes were stored unchanged. Save it as UTF-8 to keep special characters");
+    out.push_back(std::format(
+        "the file is not UTF-8 ({}). Its bytes were stored unchanged. Save it as UTF-8 to keep special characters",
+        lines_text(other_encoding_.first, other_encoding_.count)));
   return out;
 }
 

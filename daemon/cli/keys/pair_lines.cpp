@@ -18,7 +18,8 @@ result<key_value> checked(key_value pair) {
   const std::size_t size = pair.key.size() + pair.value.size();
   if (pair.key.empty()) return usage("the key is empty");
   if (size > kv::request_bytes_max)
-    return usage("key and value have " + grouped(size) + " bytes, and the limit is " + grouped(kv::request_bytes_max));
+    return usage(
+        std::format("key and value have {} bytes, and the limit is {}", grouped(size), grouped(kv::request_bytes_max)));
   return pair;
 }
 
@@ -80,7 +81,9 @@ bool is_blank_row(const std::vector<std::string>& row) {
 std::string format_advice(std::string_view line) {
   if (line.starts_with('{')) return ". For JSON objects, add --format jsonl";
   const std::string etcd = ". For the output of 'etcdctl get', give that command -w json";
-  return line.find_first_of(",;") == std::string_view::npos ? etcd : etcd + ". For a spreadsheet, add --format csv";
+  return line.find_first_of(",;") == std::string_view::npos
+             ? etcd
+             : std::format("{}. For a spreadsheet, add --format csv", etcd);
 }
 
 } // namespace
@@ -116,17 +119,17 @@ result<key_value> parse_pair(pair_format format, std::string_view line) {
     out = {std::move(pair->key), std::move(pair->value)};
   } else {
     const std::size_t tab = line.find('\t');
-    if (tab == std::string_view::npos) return usage("no tab between key and value in " + shown(line));
+    if (tab == std::string_view::npos) return usage(std::format("no tab between key and value in {}", shown(line)));
     const std::string_view written = without_last(line.substr(tab + 1), '\t'); // empty columns may follow
     if (line.rfind('\t') != tab && has_lone_cr(line)) return usage(cr_advice);
     if (written.contains('\t'))
-      return usage("expected two columns, a key and a value, and got " +
-                   std::to_string(std::ranges::count(written, '\t') + 2) +
-                   ". Remove the others, or write a tab inside a field as \\t");
+      return usage(std::format("expected two columns, a key and a value, and got {}. Remove the others, or write a tab "
+                               "inside a field as \\t",
+                               std::ranges::count(written, '\t') + 2));
     if (auto key = append_unescaped(out.key, line.substr(0, tab)); key.has_error())
-      return usage("key, " + key.error().message());
+      return usage(std::format("key, {}", key.error().message()));
     if (auto value = append_unescaped(out.value, written); value.has_error())
-      return usage("value, " + value.error().message());
+      return usage(std::format("value, {}", value.error().message()));
   }
   return checked(std::move(out));
 }
@@ -185,7 +188,7 @@ result<std::optional<std::string_view>> pair_lines::next_line() {
   if (end == std::string::npos) {
     searched_ = buffer_.size() - (buffer_.ends_with('\n') && !cr_ends_lines_ ? 1 : 0); // that LF is judged again
     if (searched_ - begin_ > line_bytes_max)
-      return usage("line " + std::to_string(line_number_ + 1) + ": longer than " + grouped(line_bytes_max) + " bytes");
+      return usage(std::format("line {}: longer than {} bytes", line_number_ + 1, grouped(line_bytes_max)));
     if (!finished_ || begin_ == buffer_.size()) return std::optional<std::string_view>();
     end = after = buffer_.size();
   }
@@ -210,21 +213,21 @@ result<std::optional<std::vector<std::string>>> pair_lines::next_record() {
     if (records_.size() == 0) line_number_ = line_ends_ + records_.line_ends() + 1;
     complete = records_.take(c);
     if (records_.columns() > csv_columns_max)
-      return usage("line " + std::to_string(line_number_) + ": more than " + grouped(csv_columns_max) + " columns");
+      return usage(std::format("line {}: more than {} columns", line_number_, grouped(csv_columns_max)));
   }
   searched_ = begin_;
   if (!complete && finished_ && records_.in_quotes())
-    return usage("line " + std::to_string(line_number_) + ": a quote is opened and never closed");
+    return usage(std::format("line {}: a quote is opened and never closed", line_number_));
   if (records_.size() > line_bytes_max)
-    return usage("line " + std::to_string(line_number_) + ": longer than " + grouped(line_bytes_max) + " bytes");
+    return usage(std::format("line {}: longer than {} bytes", line_number_, grouped(line_bytes_max)));
   if (!complete && !(finished_ && records_.finish())) return std::optional<std::vector<std::string>>();
   return std::optional(records_.take_fields());
 }
 
 result<std::optional<key_value>> pair_lines::pair_of(std::uint64_t line, std::vector<std::string> row) {
-  const auto wrong = [&](const std::string& what) { return usage("line " + std::to_string(line) + ": " + what); };
+  const auto wrong = [&](const std::string& what) { return usage(std::format("line {}: {}", line, what)); };
   if (row.size() != 2 && std::ranges::any_of(row, has_lone_cr)) return wrong(cr_advice);
-  if (row.size() != 2) return wrong("expected two columns, a key and a value, and got " + std::to_string(row.size()));
+  if (row.size() != 2) return wrong(std::format("expected two columns, a key and a value, and got {}", row.size()));
   if (!is_utf8(row[0]) || !is_utf8(row[1])) return wrong("this is not UTF-8: save the table as 'CSV UTF-8'");
   if (value_first_) std::swap(row[0], row[1]);
   auto pair = checked({std::move(row[0]), std::move(row[1])});
@@ -292,7 +295,7 @@ result<std::optional<key_value>> pair_lines::next_entry() {
   taken_bytes_ += searched_ - std::exchange(begin_, searched_);
   if (entry && !*entry) return std::optional<key_value>();
   auto pair = entry ? checked({std::move((*entry)->key), std::move((*entry)->value)}) : entry.error();
-  if (!pair) return usage(dump_.place(line_ends_) + ": " + pair.error().message());
+  if (!pair) return usage(std::format("{}: {}", dump_.place(line_ends_), pair.error().message()));
   return std::optional(std::move(*pair));
 }
 
@@ -336,8 +339,8 @@ result<std::optional<key_value>> pair_lines::next_in_buffer() {
     if (std::exchange(title_comes_, false)) continue;
     auto pair = parse_pair(format_, **line);
     if (pair.has_error())
-      return usage("line " + std::to_string(line_number_) + ": " + pair.error().message() +
-                   (lacks_first_tab && format_ == pair_format::lines ? format_advice(**line) : ""));
+      return usage(std::format("line {}: {}{}", line_number_, pair.error().message(),
+                               lacks_first_tab && format_ == pair_format::lines ? format_advice(**line) : ""));
     if (format_ == pair_format::lines) doubts_.look(line_number_, **line);
     return std::optional<key_value>(std::move(*pair));
   }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -94,8 +95,9 @@ result<std::string> read_value() {
     }
     value += *piece;
   }
-  return error(config::exit_code::unavailable, "put: the value is too large: no request may have more than " +
-                                                   grouped(kv::widest_limits.bytes) + " bytes. Nothing was changed");
+  return error(config::exit_code::unavailable,
+               std::format("put: the value is too large: no request may have more than {} bytes. Nothing was changed",
+                           grouped(kv::widest_limits.bytes)));
 }
 
 /// VALUE, or standard input. As in etcdctl, a missing VALUE is no empty one, because an unset variable causes it too.

@@ -51,11 +51,12 @@ std::vector<option_spec> with_receipt_options(std::vector<option_spec> others) {
 result<sending> sending_of(const invocation& in) {
   const std::string command(in.command().name);
   const sending how{retry_of(in), in.text("receipt"), in.text("nonce")};
-  if (!in.has("receipt")) return in.has("nonce") ? result<sending>(usage(command + ": --nonce needs --receipt")) : how;
+  if (!in.has("receipt"))
+    return in.has("nonce") ? result<sending>(usage(std::format("{}: --nonce needs --receipt", command))) : how;
   for (const char* const other : {"retry", "stale", "max-age", "dry-run"})
-    if (in.has(other)) return usage(command + ": --receipt and --" + other + " cannot be combined");
+    if (in.has(other)) return usage(std::format("{}: --receipt and --{} cannot be combined", command, other));
   if (in.has("nonce") && (how.nonce.empty() || how.nonce.size() > client::nonce_bytes_max))
-    return usage(command + ": a nonce has 1 to 64 bytes");
+    return usage(std::format("{}: a nonce has 1 to 64 bytes", command));
   if (const auto usable = check_receipt_file(how.receipt_file); !usable)
     return usage(std::format("{}: cannot write the receipt to {}: {}", command, shown(how.receipt_file),
                              usable.error().message()));
@@ -70,8 +71,9 @@ coro::task<client::call_result> send(command_context* s, kv::command c, const se
   if (!answer) co_return answer;
   const auto saved = save_receipt(how->receipt_file, receipt, s->entropy);
   if (saved) co_return answer;
-  co_return client::call_error(wire::request_errc::unknown, {},
-                               "the request was executed, but its receipt is lost: " + saved.error().message());
+  co_return client::call_error(
+      wire::request_errc::unknown, {},
+      std::format("the request was executed, but its receipt is lost: {}", saved.error().message()));
 }
 
 } // namespace quorumd::cli

@@ -3,12 +3,13 @@
 #include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <cstdlib>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
 
 result<way_to_cluster> way_to_source(const invocation& in, const char* password_variable, const char* protocol) {
-  if (!in.has("from")) return usage(std::string(in.command().name) + ": --from URL is missing");
+  if (!in.has("from")) return usage(std::format("{}: --from URL is missing", in.command().name));
   invocation own(in.command());
   own.add_default("endpoint", in.text("from"));
   for (const std::string option : {"cacert", "cert", "key", "user", "keyspace"})

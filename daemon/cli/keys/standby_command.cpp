@@ -10,6 +10,7 @@
 
 #include <array>
 #include <deque>
+#include <format>
 #include <optional>
 #include <string>
 
@@ -36,31 +37,32 @@ std::string standby_json(const standby::standing& s) {
 
 std::string standby_text(const standby::standing& s) {
   const kv::standby_report& r = s.report;
-  const std::string holds = grouped(s.current.value()) + ", " + counted(s.keys, "key");
+  const std::string holds = std::format("{}, {}", grouped(s.current.value()), counted(s.keys, "key"));
   if (s.is == standby::stage::promoted)
-    return "promoted: the keyspace takes writes. Its revision is " + holds + "\n" +
-           (r.trouble_text.empty() ? "" : "trouble: " + escaped_text(r.trouble_text) + "\n");
+    return std::format("promoted: the keyspace takes writes. Its revision is {}\n{}", holds,
+                       r.trouble_text.empty() ? "" : std::format("trouble: {}\n", escaped_text(r.trouble_text)));
   std::vector<std::vector<std::string>> lines{
       {"state", standby::name_of(s.is)}, {"source", escaped_text(r.source)}, {"revision", holds}};
   if (r.as_of_ms != 0)
-    lines.push_back({"lag", counted(r.source_revision - std::min(r.source_revision, s.current), "revision") +
-                                ", at most " +
-                                duration_text(std::chrono::milliseconds(s.lag_ms), time_style::at_most)});
+    lines.push_back({"lag", std::format("{}, at most {}",
+                                        counted(r.source_revision - std::min(r.source_revision, s.current), "revision"),
+                                        duration_text(std::chrono::milliseconds(s.lag_ms), time_style::at_most))});
   lines.push_back(
-      {"verified", r.verified ? "all keys, from revision " + grouped(r.verified.value()) + " on" : "not yet"});
+      {"verified", r.verified ? std::format("all keys, from revision {} on", grouped(r.verified.value())) : "not yet"});
   if (!r.trouble_text.empty()) lines.push_back({"trouble", escaped_text(r.trouble_text)});
   if (s.is == standby::stage::awaits_stop) {
-    lines.push_back({"promotion", "waits until etcd has stopped at " + listed(s.members)});
+    lines.push_back({"promotion", std::format("waits until etcd has stopped at {}", listed(s.members))});
   } else if (s.is != standby::stage::promoting) {
-    for (const std::string& why : s.blockers) lines.push_back({"promotion", "blocked: " + escaped_text(why)});
+    for (const std::string& why : s.blockers)
+      lines.push_back({"promotion", std::format("blocked: {}", escaped_text(why))});
     if (s.blockers.empty()) lines.push_back({"promotion", "possible"});
   }
   return in_columns(lines);
 }
 
 void stop_etcd(const invocation& in, const standby::standing& s) {
-  remark("etcd takes no writes, and the standby has all of them. It opens when etcd has stopped at " +
-         listed(s.members));
+  remark(std::format("etcd takes no writes, and the standby has all of them. It opens when etcd has stopped at {}",
+                     listed(s.members)));
   if (!in.has("stop-source")) return remark("stop these members now, or run 'quorumd standby promote --abort'");
   client::guarded_command command({"/bin/sh", "-c", in.text("stop-source")}, {});
   command.wait();
@@ -74,10 +76,10 @@ result<void> check_standby_options(const invocation& in, const std::string& acti
                               "from-key", "from-user",     "overwrite"};
   constexpr std::array of_promote{"abort", "force", "bump-revision", "stop-source"};
   for (const char* option : of_run)
-    if (in.has(option) && action != "run") return usage("standby: --" + std::string(option) + " is for 'standby run'");
+    if (in.has(option) && action != "run") return usage(std::format("standby: --{} is for 'standby run'", option));
   for (const char* option : of_promote)
     if (in.has(option) && action != "promote")
-      return usage("standby: --" + std::string(option) + " is for 'standby promote'");
+      return usage(std::format("standby: --{} is for 'standby promote'", option));
   if (int{in.has("abort")} + int{in.has("force")} + int{in.has("stop-source")} > 1)
     return usage("standby promote: use only one of --abort, --force and --stop-source");
   if (in.has("bump-revision") && !in.has("force")) return usage("standby promote: --bump-revision is for --force");
@@ -92,8 +94,9 @@ std::optional<standby::standing> promote_standby(const invocation& in, const sta
     const standby::standing now = standby::status(to);
     const std::string source = escaped_text(now.report.source);
     if (now.is != standby::stage::promoted &&
-        declines(is_forced ? "Open the standby without " + source + "? That source must never take writes again."
-                           : "Stop all writes at " + source + ", and open the standby in its place?"))
+        declines(is_forced
+                     ? std::format("Open the standby without {}? That source must never take writes again.", source)
+                     : std::format("Stop all writes at {}, and open the standby in its place?", source)))
       return std::nullopt;
   }
   if (is_forced) return standby::force_promotion(to, in.count("bump-revision", usual_bump));
@@ -185,10 +188,10 @@ int run_standby(const invocation& given) {
   try {
     return carry_out_standby(*in, action, *to);
   } catch (const standby::stopped& why) {
-    return complain(error(config::exit_code::corruption, std::string("standby: ") + why.what() +
-                                                             ". See docs/operating/standby.md#when-a-standby-stops"));
+    return complain(error(config::exit_code::corruption,
+                          std::format("standby: {}. See docs/operating/standby.md#when-a-standby-stops", why.what())));
   } catch (const mirror::failure& why) {
-    return complain(error(config::exit_code::unavailable, std::string("standby: ") + why.what()));
+    return complain(error(config::exit_code::unavailable, std::format("standby: {}", why.what())));
   }
 }
 

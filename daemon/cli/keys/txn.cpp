@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::cli {
 namespace {
@@ -32,11 +33,11 @@ struct text_printer {
     if (p.prev) pair(*p.prev);
   }
   void operator()(const kv::delete_range_reply& d) const {
-    out += std::to_string(d.deleted) + "\n";
+    out += std::format("{}\n", d.deleted);
     for (const auto& v : d.prev) pair(v);
   }
   void operator()(const kv::range_reply& r) const {
-    if (r.kvs.empty() && r.count != 0) out += std::to_string(r.count) + "\n";
+    if (r.kvs.empty() && r.count != 0) out += std::format("{}\n", r.count);
     for (const auto& v : r.kvs) pair(v);
   }
   void operator()(const kv::txn_reply& t) const {
@@ -117,7 +118,8 @@ int run_txn(const invocation& in) {
   if (::isatty(STDIN_FILENO) == 1)
     remark("type compares, an empty line, operations, an empty line, operations otherwise; end with Ctrl-D");
   const auto parsed = read_txn(read_input_piece);
-  if (parsed.has_error()) return complain(error(parsed.error().exit_code(), "txn: " + parsed.error().message()));
+  if (parsed.has_error())
+    return complain(error(parsed.error().exit_code(), std::format("txn: {}", parsed.error().message())));
   const bool may_be_slip = std::ranges::any_of(parsed->what.success, deletes_unspecific_range) ||
                            std::ranges::any_of(parsed->what.failure, deletes_unspecific_range);
   if (may_be_slip && should_ask(in) &&

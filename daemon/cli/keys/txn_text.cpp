@@ -148,7 +148,7 @@ class txn_parser {
       }
       text.erase(0, begin);
       if (text.size() > line_bytes_max)
-        return too_large(grouped(kv::widest_limits.bytes) + " bytes of keys and values");
+        return too_large(std::format("{} bytes of keys and values", grouped(kv::widest_limits.bytes)));
     }
     return std::move(out_);
   }
@@ -156,9 +156,10 @@ class txn_parser {
  private:
   /// Has the exit code of a cluster's refusal.
   [[nodiscard]] error too_large(const std::string& limit) const {
-    return {config::exit_code::unavailable, "line " + std::to_string(line_) +
-                                                ": the transaction is too large: none may have more than " + limit +
-                                                ". Nothing was changed. Split it, or use 'quorumd import'"};
+    return {config::exit_code::unavailable,
+            std::format("line {}: the transaction is too large: none may have more than {}. Nothing was changed. Split "
+                        "it, or use 'quorumd import'",
+                        line_, limit)};
   }
 
   result<void> take_line(std::string_view line) {
@@ -166,13 +167,13 @@ class txn_parser {
     if (line.find_first_not_of(" \t") == std::string_view::npos)
       part_ = std::min(part_ + 1, 3);
     else if (auto taken = take(part_, line); taken.has_error())
-      return usage("line " + std::to_string(line_) + ", column " + std::to_string(taken.error().column) + ": " +
-                   taken.error().what + (has_curly_quotes(line) ? ". Type straight quotes, not curly ones" : ""));
+      return usage(std::format("line {}, column {}: {}{}", line_, taken.error().column, taken.error().what,
+                               has_curly_quotes(line) ? ". Type straight quotes, not curly ones" : ""));
     const kv::txn& t = out_.what;
     if (std::max({t.compares.size(), t.success.size(), t.failure.size()}) > kv::widest_limits.operations)
-      return too_large(grouped(kv::widest_limits.operations) + " compares or operations in a part");
+      return too_large(std::format("{} compares or operations in a part", grouped(kv::widest_limits.operations)));
     if (kept_bytes_ > kv::widest_limits.bytes)
-      return too_large(grouped(kv::widest_limits.bytes) + " bytes of keys and values");
+      return too_large(std::format("{} bytes of keys and values", grouped(kv::widest_limits.bytes)));
     ++line_;
     return {};
   }
@@ -213,7 +214,7 @@ class txn_parser {
     const misread no_target = in.wrong("expected a compare with mod, create, version, value or lease");
     const std::string_view name = in.word("(");
     const auto target = target_of(name);
-    if (!target) return misread{no_target.column, no_target.what + ", and got " + shown(name)};
+    if (!target) return misread{no_target.column, std::format("{}, and got {}", no_target.what, shown(name))};
     c.target = *target;
     if (!in.take("(") || !in.at_quote()) return in.wrong("expected the key as (\"…\")");
     auto key = in.quoted_text();
@@ -243,7 +244,7 @@ class txn_parser {
       return {};
     }
     const auto number = parse_number<decltype(c.number)>(*operand);
-    if (!number) return misread{column, "expected a number, and got " + shown(*operand)};
+    if (!number) return misread{column, std::format("expected a number, and got {}", shown(*operand))};
     c.number = *number;
     return {};
   }
@@ -270,7 +271,7 @@ class txn_parser {
     if (verb.text == "put") return take_put(list, verb, std::move(*words));
     if (verb.text == "get") return take_range(list, verb, std::move(*words), true);
     if (verb.text == "del") return take_range(list, verb, std::move(*words), false);
-    return verb.wrong("expected put, get or del, and got " + shown(verb.text));
+    return verb.wrong(std::format("expected put, get or del, and got {}", shown(verb.text)));
   }
 
   reading<void> take_put(std::vector<kv::operation>& list, const placed& verb, std::vector<placed> words) {
@@ -307,11 +308,11 @@ class txn_parser {
     }
     const std::string name = w.text.substr(0, w.text.find('='));
     if (!get || (name != "--limit" && name != "--rev" && name != "--revision"))
-      return w.wrong("unknown option " + shown(w.text));
+      return w.wrong(std::format("unknown option {}", shown(w.text)));
     const auto number = name != w.text       ? parse_number(w.text.substr(name.size() + 1))
                         : ++i < words.size() ? parse_number(words[i].text)
                                              : std::nullopt;
-    if (!number) return w.wrong(name + " takes a whole number");
+    if (!number) return w.wrong(std::format("{} takes a whole number", name));
     if (name == "--limit")
       r.limit = *number;
     else
@@ -330,9 +331,9 @@ class txn_parser {
       if (!*option) plain.push_back(words[i]);
     }
     const std::size_t most = prefix ? 1 : 2;
-    const std::string takes = verb.text + " takes a key, and a range's end or --prefix";
+    const std::string takes = std::format("{} takes a key, and a range's end or --prefix", verb.text);
     if (plain.empty()) return verb.wrong(takes);
-    if (plain.size() > most) return plain[most].wrong("one word too many: " + takes);
+    if (plain.size() > most) return plain[most].wrong(std::format("one word too many: {}", takes));
     r.key = keep(std::move(plain[0].text));
     if (prefix) r.range_end = keep(kv::prefix_end(r.key));
     if (plain.size() == 2) r.range_end = keep(std::move(plain[1].text));

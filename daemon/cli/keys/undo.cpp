@@ -62,7 +62,7 @@ result<revision> undo_revision(const std::string& text, const kv::history_facts&
   return error(config::exit_code::unavailable,
                std::format("that state is compacted. The oldest is --to {}{}. For an earlier one, use --from with a "
                            "backup, or with a file of 'quorumd archive restore'",
-                           history.compacted.value(), when.empty() ? "" : ", of " + when));
+                           history.compacted.value(), when.empty() ? "" : std::format(", of {}", when)));
 }
 
 std::string preview_text(const client::undo_summary& s, const std::string& goal, bool json) {
@@ -127,12 +127,12 @@ result<std::unique_ptr<kv::store>> undo_source(const invocation& in, storage::fi
   auto read =
       node::read_keyspace(**input, (*input)->path(), {.name = in.text("from-keyspace", client::default_keyspace)});
   if (!read) return error(daemon::exit_code_of(read.error()), read.error().message());
-  const std::string has = "undo: " + (*input)->path() + " has ";
+  const std::string has = std::format("undo: {} has ", (*input)->path());
   if (read->names.size() > 1 && !in.has("from-keyspace"))
     return usage(has + "several keyspaces. Choose one with --from-keyspace NAME");
   if (read->store) return std::move(read->store);
   return usage(has + (read->names.size() == 1 ? "only one keyspace. Leave out --from-keyspace"
-                                              : "no keyspace " + shown(in.text("from-keyspace"))));
+                                              : std::format("no keyspace {}", shown(in.text("from-keyspace")))));
 }
 
 /// Leads through an undo: the preview, the question, and the writes.
@@ -177,9 +177,9 @@ class undo_dialogue {
   [[nodiscard]] std::string own_source() const {
     std::string words = "undo";
     for (const std::string option : {"prefix", "to", "from", "from-keyspace"})
-      if (in_.has(option)) words += " --" + option + ' ' + shell_word(in_.text(option));
-    return "'" + words + (in_.has("only-deleted") ? " --only-deleted" : "") + "' in cluster " +
-           hex64(session_.client.server().cluster.value());
+      if (in_.has(option)) words += std::format(" --{} {}", option, shell_word(in_.text(option)));
+    return std::format("'{}{}' in cluster {}", words, in_.has("only-deleted") ? " --only-deleted" : "",
+                       hex64(session_.client.server().cluster.value()));
   }
 
   result<void> find_plan() {
@@ -191,7 +191,8 @@ class undo_dialogue {
         (state != nullptr && *state != '\0' ? state : std::string(home != nullptr ? home : ".") + "/.local/state") +
         "/quorumd";
     if (const auto made = in_.has("dry-run") ? storage::result<void>() : files_.make_directory(folder); !made)
-      return error(config::exit_code::disk, made.error().message() + ". Name a file for the old values with --plan");
+      return error(config::exit_code::disk,
+                   std::format("{}. Name a file for the old values with --plan", made.error().message()));
     path_ =
         storage::join(folder, "undo-" + hex64(session_.client.server().cluster.value() ^ kv::hash_of_text(keys_.key)));
     return {};
@@ -204,15 +205,17 @@ class undo_dialogue {
   }
 
   [[nodiscard]] int confirm_again(const client::undo_origin& o) const {
-    const std::string what = o.source + " was interrupted after its preview of " + coro::utc_text(o.unix_ms);
-    const std::string give_up = ". To give it up, remove " + path_ + ", which may have the last copy of the old values";
-    if (o.source != own_source()) return complain(usage(what + ". Run it again to finish it" + give_up));
-    remark(what + ". This command continues it" + give_up);
+    const std::string what =
+        std::format("{} was interrupted after its preview of {}", o.source, coro::utc_text(o.unix_ms));
+    const std::string give_up =
+        std::format(". To give it up, remove {}, which may have the last copy of the old values", path_);
+    if (o.source != own_source()) return complain(usage(std::format("{}. Run it again to finish it{}", what, give_up)));
+    remark(std::format("{}. This command continues it{}", what, give_up));
     return confirm();
   }
 
   [[nodiscard]] int list_rest(client::undo_plan& plan) const {
-    remark("these steps remain of the interrupted undo in " + path_);
+    remark(std::format("these steps remain of the interrupted undo in {}", path_));
     for (int code = config::exit_code::ok;;) {
       const auto steps = plan.next();
       if (!steps) return complain(steps.error());
@@ -257,7 +260,8 @@ class undo_dialogue {
     if (const auto* e = std::get_if<storage::error>(&failed)) co_return complain(*e);
 
     const std::string when = span_text((*saved ? (*saved)->times() : past.history->times).of(*goal));
-    const std::string named = std::format("revision {}{}", goal->value(), when.empty() ? "" : " of " + when);
+    const std::string named =
+        std::format("revision {}{}", goal->value(), when.empty() ? "" : std::format(" of {}", when));
     int code = print(preview_text(changes.summary(), named, session_.json));
     if (code != config::exit_code::ok || changes.summary().steps() == 0 || in_.has("dry-run")) co_return code;
     if (code = confirm(); code != config::exit_code::ok) co_return code;
@@ -271,9 +275,9 @@ class undo_dialogue {
     if (!present) co_return interrupted(present.error());
     const kv::range_reply& here = *body_of<kv::range_reply>(present);
     if (here.revision < preview.at || (here.ancestry && here.ancestry->is > kv::ancestry::verdict::own))
-      co_return complain(
-          usage("undo: this is not the cluster of the preview, or it was restored since. Choose another --plan than " +
-                path_));
+      co_return complain(usage(std::format(
+          "undo: this is not the cluster of the preview, or it was restored since. Choose another --plan than {}",
+          path_)));
     undo_display display(session_.loop, "written");
     client::undo_writer writer(session_, keys_, *plan, display);
     const client::undo_failure stopped = co_await writer.run(here.revision);
@@ -296,7 +300,7 @@ class undo_dialogue {
 
   [[nodiscard]] int interrupted(const client::call_error& e) const {
     const int code = complain(e);
-    remark("the undo is not complete. The same command continues it from " + path_);
+    remark(std::format("the undo is not complete. The same command continues it from {}", path_));
     return code;
   }
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,7 +38,7 @@ std::string_view kind_of(const kv::event& e) {
 }
 
 void append_text(std::string& out, const watch_wanted& w, const kv::event& e) {
-  out += std::to_string(e.kv.mod_revision.value()) + '\t';
+  out += std::format("{}\t", e.kv.mod_revision.value());
   out += kind_of(e);
   out += '\t';
   append_spelled(out, w.how, e.kv.key);
@@ -88,7 +89,7 @@ class watch_output {
       json_writer(out_).begin_object().number("revision", through.value()).text("type", "progress").end_object();
       out_ += '\n';
     } else {
-      out_ += std::to_string(through.value()) + "\tprogress\n";
+      out_ += std::format("{}\tprogress\n", through.value());
     }
   }
   bool flush() {
@@ -109,7 +110,7 @@ class watch_output {
     command.wait();
     const auto ended = command.outcome();
     if (ended.has_error()) {
-      code_ = complain(usage(wanted_.command.front() + ": " + ended.error().message()));
+      code_ = complain(usage(std::format("{}: {}", wanted_.command.front(), ended.error().message())));
       return false;
     }
     code_ = *ended;
@@ -129,9 +130,10 @@ bool is_compacted(const client::call_error& e) {
 int complain_of_end(const client::call_error& e, const watch_wanted& w) {
   if (!is_compacted(e)) return complain(e);
   const std::string floor = std::to_string(e.store().bound().value());
-  return complain(error(config::exit_code::unavailable,
-                        "the changes from revision " + std::to_string(w.start.value()) +
-                            " on were compacted. Read the keys, then continue with --revision " + floor));
+  return complain(error(
+      config::exit_code::unavailable,
+      std::format("the changes from revision {} on were compacted. Read the keys, then continue with --revision {}",
+                  w.start.value(), floor)));
 }
 
 coro::task<int> watch(command_context* s, watch_wanted* w) {
@@ -167,16 +169,18 @@ coro::task<int> watch(command_context* s, watch_wanted* w) {
     if (history.restores() != restores) {
       const std::string what = client::restored_text;
       if (!w->follow_restore)
-        co_return complain(error(config::exit_code::unavailable,
-                                 what + ". Read the keys and start a new watch, or use --follow-restore"));
-      remark(what + ". The watch continues from now");
+        co_return complain(
+            error(config::exit_code::unavailable,
+                  std::format("{}. Read the keys and start a new watch, or use --follow-restore", what)));
+      remark(std::format("{}. The watch continues from now", what));
       next = {};
       continue;
     }
     if (answer.has_error()) {
       w->start = next.at;
       if (!begun || !answer.error().is_transient()) co_return complain_of_end(answer.error(), *w);
-      if (!std::exchange(lost, true)) remark(answer.error().message() + ". The watch continues when a member answers");
+      if (!std::exchange(lost, true))
+        remark(std::format("{}. The watch continues when a member answers", answer.error().message()));
       co_await s->loop.timers().sleep_for(tries_every);
       continue;
     }

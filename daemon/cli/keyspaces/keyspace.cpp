@@ -10,6 +10,7 @@
 #include "daemon/protocol/keyspaces.hpp"
 
 #include <algorithm>
+#include <format>
 #include <iterator>
 #include <span>
 #include <string>
@@ -71,7 +72,7 @@ std::string keyspace_text(const client::keyspace_row& row, bool json) {
   }
   const client::keyspace_settings& s = row.record.settings;
   const auto limit = [](std::uint64_t value, std::string (*text)(std::uint64_t)) {
-    return value == 0 ? std::string("a quarter of each member's limit") : text(value) + " on each member";
+    return value == 0 ? std::string("a quarter of each member's limit") : std::format("{} on each member", text(value));
   };
   const std::vector<std::vector<std::string>> lines{
       {"name", row.record.name},
@@ -89,7 +90,7 @@ std::string keyspace_text(const client::keyspace_row& row, bool json) {
       {"keys", grouped(row.keys)},
       {"size", size_text(static_cast<double>(row.stored_bytes))},
       {"leases", grouped(row.leases)},
-      {"watches", grouped(row.watches) + " on this member"}};
+      {"watches", std::format("{} on this member", grouped(row.watches))}};
   return in_columns(lines);
 }
 
@@ -97,15 +98,16 @@ std::string keyspace_text(const client::keyspace_row& row, bool json) {
 std::string new_keyspace_text(const client::keyspace_row& row) {
   const std::string& name = row.record.name;
   const client::keyspace_settings& s = row.record.settings;
-  std::string out = "Keyspace " + shown(name) + " was created";
-  if (row.keys != 0)
-    out += " with " + counted(row.keys, "key") + ", at revision " + std::to_string(row.revision.value());
-  out += "\nSelect it with --keyspace " + name +
-         ". etcd's clients select it by a port of its own, by the TLS server\n" + "name " + name +
-         ".DOMAIN, or by a certificate that it lists.\n";
+  std::string out = std::format("Keyspace {} was created", shown(name));
+  if (row.keys != 0) out += std::format(" with {}, at revision {}", counted(row.keys, "key"), row.revision.value());
+  out +=
+      std::format("\nSelect it with --keyspace {}. etcd's clients select it by a port of its own, by the TLS server\n"
+                  "name {}.DOMAIN, or by a certificate that it lists.\n",
+                  name, name);
   if (s.open || !s.certificates.empty() || row.has_users) return out;
-  return out + "It admits only the admin socket until it has users of its own. On the admin socket, run:\n" +
-         "  quorumd user add root --keyspace " + name + "\n  quorumd auth enable --keyspace " + name + "\n";
+  return std::format("{}It admits only the admin socket until it has users of its own. On the admin socket, run:\n"
+                     "  quorumd user add root --keyspace {}\n  quorumd auth enable --keyspace {}\n",
+                     out, name, name);
 }
 
 using client::keyspace_action;
@@ -163,23 +165,24 @@ coro::task<int> update_keyspace(command_context* s, const invocation* in) {
                                   .before = old->record.settings};
   const keyspace_result row = co_await ask_keyspace(s, std::move(change));
   if (row.has_value() && settings->quota_bytes < old->record.settings.quota_bytes)
-    remark("history may use half of the quota, so the keyspace discards its oldest revisions beyond " +
-           config::format_size(settings->quota_bytes / 2));
+    remark(std::format("history may use half of the quota, so the keyspace discards its oldest revisions beyond {}",
+                       config::format_size(settings->quota_bytes / 2)));
   co_return row.has_error() ? complain(row.error()) : print(keyspace_text(*row, s->json));
 }
 
 coro::task<int> delete_keyspace(command_context* s, const invocation* in) {
   const keyspace_result row = co_await find_keyspace(s, in);
   if (row.has_error()) co_return complain(row.error());
-  const std::string what = shown(row->record.name) + " with " + counted(row->keys, "key");
-  if (!in->has("yes") && can_ask() && !says_yes("Delete the keyspace " + what + ", its history and its users?")) {
+  const std::string what = std::format("{} with {}", shown(row->record.name), counted(row->keys, "key"));
+  if (!in->has("yes") && can_ask() &&
+      !says_yes(std::format("Delete the keyspace {}, its history and its users?", what))) {
     remark("nothing was changed");
     co_return config::exit_code::absent;
   }
   client::keyspace_request removal{.action = keyspace_action::remove, .name = row->record.name, .id = row->id};
   const keyspaces_result removed = co_await ask_keyspaces(s, std::move(removal));
   if (removed.has_error()) co_return complain(removed.error());
-  co_return print(s->json ? keyspace_text(*row, true) : "Keyspace " + what + " was deleted\n");
+  co_return print(s->json ? keyspace_text(*row, true) : std::format("Keyspace {} was deleted\n", what));
 }
 
 int run_keyspace_create(const invocation& in) {
@@ -193,9 +196,9 @@ int run_keyspace_create(const invocation& in) {
     const std::uint64_t enough = quota_for_backup(from->stored_bytes());
     if (!in.has("quota")) settings->quota_bytes = enough;
     if (from->stored_bytes() > settings->quota_bytes)
-      return complain(usage("keyspace create: the backup takes " + grouped(from->stored_bytes()) +
-                            " bytes, which is more than the quota. Raise --quota, or leave it out to get " +
-                            config::format_size(enough)));
+      return complain(usage(std::format("keyspace create: the backup takes {} bytes, which is more than the quota. "
+                                        "Raise --quota, or leave it out to get {}",
+                                        grouped(from->stored_bytes()), config::format_size(enough))));
   }
   return run_client(in, [&](command_context& s) { return create_keyspace(&s, in.argument(1), *settings, from.get()); });
 }
@@ -215,16 +218,18 @@ int run_keyspace(const invocation& in) {
   const std::string& action = in.argument(0);
   if (action != "list" && action != "show" && action != "create" && action != "update" && action != "delete")
     return complain(no_such_action(in.command(), action));
-  const auto refuse = [&](const std::string& why) { return complain(usage("keyspace " + action + ": " + why)); };
+  const auto refuse = [&](const std::string& why) {
+    return complain(usage(std::format("keyspace {}: {}", action, why)));
+  };
   bool has_options = false;
   for (const option_spec& o : in.command().options) {
     if (!in.has(o.name)) continue;
-    if (!is_option_of(action, o.name)) return refuse("--" + std::string(o.name) + " does not work with this action");
-    if (needs_from(o.name) && !in.has("from")) return refuse("--" + std::string(o.name) + " needs --from");
+    if (!is_option_of(action, o.name)) return refuse(std::format("--{} does not work with this action", o.name));
+    if (needs_from(o.name) && !in.has("from")) return refuse(std::format("--{} needs --from", o.name));
     has_options = true;
   }
   if (action == "list")
-    return in.argument_count() > 1 ? refuse(shown(in.argument(1)) + " is one argument too many")
+    return in.argument_count() > 1 ? refuse(std::format("{} is one argument too many", shown(in.argument(1))))
                                    : run_client(in, [](command_context& s) { return list_keyspaces(&s); });
   if (in.argument_count() < 2) return refuse("NAME is missing");
   const std::string& name = in.argument(1);

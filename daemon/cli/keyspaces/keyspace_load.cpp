@@ -10,6 +10,7 @@
 #include "daemon/server/options.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 #include <vector>
 
@@ -32,9 +33,9 @@ std::size_t part_bytes_for(kv::store& from) {
 
 client::call_error part_too_large(std::size_t bytes) {
   return {wire::request_errc::too_large, "",
-          "the backup has a value that takes a request of " + grouped(bytes) +
-              " bytes, which is more than the member accepts. Raise the members' limit for requests, or make a backup "
-              "without that value and its history"};
+          std::format("the backup has a value that takes a request of {} bytes, which is more than the member accepts. "
+                      "Raise the members' limit for requests, or make a backup without that value and its history",
+                      grouped(bytes))};
 }
 
 coro::task<keyspace_result> send_parts(command_context* s, client::keyspace_request about, kv::store* from,
@@ -66,15 +67,16 @@ coro::task<keyspace_result> send_parts(command_context* s, client::keyspace_requ
 }
 
 void warn_of_remains(const std::string& name) {
-  remark("the keyspace " + shown(name) + " may remain incomplete. Check it with 'quorumd keyspace show " + name +
-         "'. Unless it is ready, remove it with 'quorumd keyspace delete " + name + "'");
+  remark(std::format("the keyspace {} may remain incomplete. Check it with 'quorumd keyspace show {}'. Unless it is "
+                     "ready, remove it with 'quorumd keyspace delete {}'",
+                     shown(name), name, name));
 }
 
 std::string some_keyspaces(const std::vector<std::string>& names) {
   constexpr std::size_t shown_max = 20;
   std::string out;
   for (std::size_t i = 0; i != std::min(names.size(), shown_max); ++i) out += (i == 0 ? "" : ", ") + shown(names[i]);
-  return names.size() > shown_max ? out + " and " + grouped(names.size() - shown_max) + " more" : out;
+  return names.size() > shown_max ? std::format("{} and {} more", out, grouped(names.size() - shown_max)) : out;
 }
 
 } // namespace
@@ -88,9 +90,10 @@ result<std::unique_ptr<kv::store>> store_to_load(const invocation& in) {
                                      .compact = in.has("mark-compacted")};
   auto read = node::read_keyspace(**input, (*input)->path(), choice);
   if (!read) return error(daemon::exit_code_of(read.error()), read.error().message());
-  const std::string has = "keyspace create: " + (*input)->path() + " has ";
+  const std::string has = std::format("keyspace create: {} has ", (*input)->path());
   if (read->names.size() > 1 && !in.has("from-keyspace"))
-    return usage(has + "the keyspaces " + some_keyspaces(read->names) + ". Choose one with --from-keyspace NAME");
+    return usage(
+        std::format("{}the keyspaces {}. Choose one with --from-keyspace NAME", has, some_keyspaces(read->names)));
   if (read->store && read->store->standby().is_copying())
     return usage(has + "a standby that was still copying its source");
   if (read->store && read->store->standby().is_active())
@@ -98,9 +101,10 @@ result<std::unique_ptr<kv::store>> store_to_load(const invocation& in) {
                        "--mark-compacted to load it as a keyspace that takes writes");
   if (read->store) return std::move(read->store);
   if (read->names.size() == 1)
-    return usage(has + "only one complete keyspace, and does not call it " + shown(choice.name) +
-                 ". To load that one, leave out --from-keyspace");
-  return usage(has + "no complete keyspace " + shown(choice.name) + ", only " + some_keyspaces(read->names));
+    return usage(std::format(
+        "{}only one complete keyspace, and does not call it {}. To load that one, leave out --from-keyspace", has,
+        shown(choice.name)));
+  return usage(std::format("{}no complete keyspace {}, only {}", has, shown(choice.name), some_keyspaces(read->names)));
 }
 
 coro::task<keyspace_result> load_keyspace(command_context* s, std::string name, client::keyspace_settings settings,

@@ -4,17 +4,18 @@
 #include "daemon/cli/framework/terminal/escapes.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
 
 result<client::keyspace_settings> with_keyspace_options(client::keyspace_settings s, const invocation& in) {
-  const std::string command = "keyspace " + in.argument(0) + ": ";
+  const std::string command = std::format("keyspace {}: ", in.argument(0));
   if (in.has("open") && in.has("closed")) return usage(command + "use either --open or --closed");
   s.open = in.has("open") || (s.open && !in.has("closed"));
   for (const std::string& name : in.all("remove-certificate"))
     if (std::erase(s.certificates, name) == 0)
-      return usage(command + "the keyspace does not list the certificate " + shown(name));
+      return usage(std::format("{}the keyspace does not list the certificate {}", command, shown(name)));
   for (const std::string& name : in.all("certificate"))
     if (std::ranges::count(s.certificates, name) == 0) s.certificates.push_back(name);
   s.connections_max = in.count("connections", s.connections_max);
@@ -26,8 +27,8 @@ result<client::keyspace_settings> with_keyspace_options(client::keyspace_setting
     const auto size = config::parse_size(text);
     if (!size) {
       const std::string why = config::size_hint(text);
-      return usage(command + "--" + option + " expects a size such as 64MiB and got " + shown(text) +
-                   (why.empty() ? "" : ": " + why));
+      return usage(std::format("{}--{} expects a size such as 64MiB and got {}{}", command, option, shown(text),
+                               why.empty() ? "" : ": " + why));
     }
     *bytes = *size;
   }

@@ -6,6 +6,7 @@
 #include "wire/tls/pem.hpp"
 
 #include <chrono>
+#include <format>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,7 +24,7 @@ std::string validity(const tls::certificate_facts& f) {
   const auto now = system_clock::now();
   if (f.expires <= now) return "expired";
   if (f.begins > now) return "not valid yet";
-  return std::to_string(std::chrono::duration_cast<std::chrono::hours>(f.expires - now).count() / 24) + " days left";
+  return std::format("{} days left", std::chrono::duration_cast<std::chrono::hours>(f.expires - now).count() / 24);
 }
 
 std::string joined(const std::vector<std::string>& names) {
@@ -36,7 +37,7 @@ int run_ca(const invocation& in, const ca_folder& ca) {
   const auto made = ca.create(in.text("name", "quorumd CA"), in.count("days", ca_folder::authority_days));
   if (made.has_error()) return complain(made.error());
   remark("ca.key signs certificates for your cluster, so its holder can join. Keep it away from the nodes");
-  return print(ca.file("ca.crt") + "\n" + ca.file("ca.key") + "\n");
+  return print(std::format("{}\n{}\n", ca.file("ca.crt"), ca.file("ca.key")));
 }
 
 /// The names of the certificate in that file; none if it cannot be read.
@@ -62,12 +63,14 @@ int run_issue(const invocation& in, const ca_folder& ca) {
   if (const auto written = ca.write(name, *made); written.has_error()) return complain(written.error());
   for (const std::string& kept : names_in(ca.file(name + ".crt"))) std::erase(dropped, kept);
   if (!dropped.empty())
-    remark("the new certificate lacks " + joined(dropped) + ", which the old one had. Clients that dial those will " +
-           "fail. Issue it again with --host for each. 'quorumd cert renew' keeps the names");
+    remark(std::format("the new certificate lacks {}, which the old one had. Clients that dial those will fail. Issue "
+                       "it again with --host for each. 'quorumd cert renew' keeps the names",
+                       joined(dropped)));
   if (!for_user && !in.has("host"))
-    remark("this certificate can act as a member called " + name + ". For a user, run 'quorumd cert issue --user " +
-           name + "' instead");
-  return print(ca.file(name + ".crt") + "\n" + ca.file(name + ".key") + "\n");
+    remark(std::format(
+        "this certificate can act as a member called {}. For a user, run 'quorumd cert issue --user {}' instead", name,
+        name));
+  return print(std::format("{}\n{}\n", ca.file(name + ".crt"), ca.file(name + ".key")));
 }
 
 int run_renew(const invocation& in, const ca_folder& ca) {
@@ -83,8 +86,8 @@ int run_renew(const invocation& in, const ca_folder& ca) {
   if (!now || !authority)
     return complain(error(config::exit_code::configuration, (now ? authority : now).error().what()));
   const tls::certificate_facts& f = now->front();
-  remark("valid until " + coro::utc_text(f.expires, coro::time_form::readable) +
-         (f.is_user ? "" : " for " + joined(f.names)) + ". The key stays");
+  remark(std::format("valid until {}{}. The key stays", coro::utc_text(f.expires, coro::time_form::readable),
+                     f.is_user ? "" : std::format(" for {}", joined(f.names))));
   if (f.expires == authority->front().expires)
     remark("the CA ends then too. docs/operating/security.md says how to rotate it");
   if (!f.is_user)
@@ -103,11 +106,11 @@ int run_revoke(const invocation& in, const ca_folder& ca) {
 
 std::string text_of(const tls::certificate_facts& f) {
   const char* const kind = f.is_authority ? "  (a CA)" : f.is_user ? "  (a user)" : "";
-  return "subject      " + f.subject + kind + "\nissuer       " + f.issuer + "\nnames        " +
-         phrases::plain_line(joined(f.names)) + "\nvalid from   " +
-         coro::utc_text(f.begins, coro::time_form::readable) + "\nvalid until  " +
-         coro::utc_text(f.expires, coro::time_form::readable) + "  (" + validity(f) + ")\nkey          " + f.key +
-         "\nserial       " + f.serial + "\nSHA-256      " + f.fingerprint + "\n";
+  return std::format("subject      {}{}\nissuer       {}\nnames        {}\nvalid from   {}\nvalid until  {}  ({})\nkey "
+                     "         {}\nserial       {}\nSHA-256      {}\n",
+                     f.subject, kind, f.issuer, phrases::plain_line(joined(f.names)),
+                     coro::utc_text(f.begins, coro::time_form::readable),
+                     coro::utc_text(f.expires, coro::time_form::readable), validity(f), f.key, f.serial, f.fingerprint);
 }
 
 void write_json(json_writer& w, const tls::certificate_facts& f) {

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <vector>
 
 namespace quorumd::cli {
@@ -44,10 +45,10 @@ std::string values_text(const std::string& file, const std::vector<config::value
     lines.push_back({v.path + " = " + v.value, v.from});
     width = std::max(width, lines.back()[0].size());
   }
-  std::string out = file + ": ok\n";
+  std::string out = std::format("{}: ok\n", file);
   for (auto& [value, from] : lines) {
     value.resize(width, ' ');
-    out += "  " + value + "  (" + from + ")\n";
+    out += std::format("  {}  ({})\n", value, from);
   }
   return out;
 }
@@ -55,13 +56,12 @@ std::string values_text(const std::string& file, const std::vector<config::value
 /// Adds the value of defaults that depend on the machine.
 void say_what_follows(std::vector<config::value_origin>& values, const config::settings& s) {
   for (config::value_origin& v : values) {
-    if (v.path == "runtime.loops" && s.runtime.loops == 0) v.from += ": " + std::to_string(daemon::loops_of(s));
+    if (v.path == "runtime.loops" && s.runtime.loops == 0) v.from += std::format(": {}", daemon::loops_of(s));
     if (v.path == "runtime.memory_bytes" && s.runtime.memory_bytes != s.runtime.memory_limit())
-      v.from += ": " + config::format_size(s.runtime.memory_limit()) + ", the limit of this shell's cgroup";
+      v.from += std::format(": {}, the limit of this shell's cgroup", config::format_size(s.runtime.memory_limit()));
     if (v.path == "limits.clients_max" && v.value == "0") {
       const daemon::file_shares f = daemon::share_files(s, daemon::open_files_possible());
-      v.from += ": " + std::to_string(f.clients) + ", because a process of this shell may open " +
-                std::to_string(f.possible) + " files";
+      v.from += std::format(": {}, because a process of this shell may open {} files", f.clients, f.possible);
     }
   }
 }
@@ -86,11 +86,12 @@ int run_check_config(const invocation& in) {
     const auto charter = daemon::load_charter(settings->cluster.charter);
     if (!charter) return report(in, charter.error().list());
     if (std::ranges::count(charter->members, settings->node.name, &ledger::charter_member::name) == 0)
-      remark("the charter has no member " + settings->node.name);
+      remark(std::format("the charter has no member {}", settings->node.name));
   }
   if (settings) {
     const auto warnings = daemon::check_jwks_file(settings->auth);
-    if (!warnings) return report(in, {{.source = file, .what = "auth.jwt_jwks_file: " + warnings.error().what()}});
+    if (!warnings)
+      return report(in, {{.source = file, .what = std::format("auth.jwt_jwks_file: {}", warnings.error().what())}});
     for (const std::string& warning : *warnings) remark(warning);
   }
   if (settings && in.has("all") && !in.json()) say_what_follows(*read, *settings);

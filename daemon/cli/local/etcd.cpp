@@ -20,6 +20,7 @@
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
+#include <format>
 #include <unistd.h>
 
 namespace quorumd::cli {
@@ -62,7 +63,7 @@ result<void> send_log_to(const std::string& outputs) {
   for (const std::string_view to : config::parts_of(outputs, ',')) {
     if (to == "default" || to == "stderr" || to == "stdout" || to == "systemd/journal") continue;
     const int file = ::open(std::string(to).c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
-    if (file < 0) return usage("--log-outputs: cannot open " + std::string(to) + ": " + std::strerror(errno));
+    if (file < 0) return usage(std::format("--log-outputs: cannot open {}: {}", to, std::strerror(errno)));
     ::dup2(file, STDERR_FILENO);
     ::close(file);
     ::unsetenv("JOURNAL_STREAM"); // lines in a file need their time
@@ -118,8 +119,8 @@ int run_etcd(const invocation& in) {
   if (!own) return fail_early(own.error());
   own->settings.cluster.founding_name = founding_name;
   if (flags->has("version"))
-    return print("etcd Version: " + own->settings.etcd.version + "\nGit SHA: " + std::string(version::commit()) +
-                 "\nThis is " + version_text() + "\n");
+    return print(std::format("etcd Version: {}\nGit SHA: {}\nThis is {}\n", own->settings.etcd.version,
+                             version::commit(), version_text()));
   if (!only_prints)
     if (const auto sent = send_log_to(outputs); !sent) return fail_early(sent.error());
   if (!only_prints && own->settings.log.format == config::log_format::json) speak_json(own->settings.log);

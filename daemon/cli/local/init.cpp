@@ -7,13 +7,14 @@
 
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <system_error>
 
 namespace quorumd::cli {
 namespace {
 
 error not_written(const std::filesystem::path& path, const std::string& why) {
-  return {config::exit_code::disk, "init: cannot write " + path.string() + ": " + why};
+  return {config::exit_code::disk, std::format("init: cannot write {}: {}", path.string(), why)};
 }
 
 result<void> write_new(const member_file& file) {
@@ -48,7 +49,8 @@ result<void> write_all(const cluster_files& all, const std::filesystem::path& fo
   if (failed) return not_written(folder, failed.message());
   for (const member_file& file : all.files)
     if (std::filesystem::exists(file.path, failed))
-      return usage("init: " + file.path.string() + " exists already. Remove it, or name another folder with --dir");
+      return usage(
+          std::format("init: {} exists already. Remove it, or name another folder with --dir", file.path.string()));
   if (ca)
     if (auto written = write_certificates(all, *ca); written.has_error()) return written;
   for (const member_file& file : all.files)
@@ -61,26 +63,26 @@ std::string next_steps(const cluster_files& all, const std::optional<ca_folder>&
   const std::string files = members == 1 ? "this file" : "these files";
   std::string out;
   if (all.one_machine) {
-    out = "Wrote and checked " + files + ". Start each member in a terminal of its own:\n";
-    for (const member_file& f : all.files) out += "  quorumd serve --config " + f.path.string() + "\n";
+    out = std::format("Wrote and checked {}. Start each member in a terminal of its own:\n", files);
+    for (const member_file& f : all.files) out += std::format("  quorumd serve --config {}\n", f.path.string());
   } else {
-    out = "Wrote and checked " + files + ". Copy each to its machine:\n";
+    out = std::format("Wrote and checked {}. Copy each to its machine:\n", files);
     for (const member_file& f : all.files) {
       const bool ipv6 = f.host.contains(':');
       const std::string there = " " + (ipv6 ? "[" + f.host + "]" : f.host) + ":/etc/quorumd/";
-      out += "  scp " + f.path.string() + there + "quorumd.yaml\n";
+      out += std::format("  scp {}{}quorumd.yaml\n", f.path.string(), there);
       if (ca)
-        out +=
-            "  scp " + ca->file("ca.crt ") + ca->file(f.member + ".crt ") + ca->file(f.member + ".key") + there + "\n";
+        out += std::format("  scp {}{}{}{}\n", ca->file("ca.crt "), ca->file(std::format("{}.crt ", f.member)),
+                           ca->file(f.member + ".key"), there);
     }
     out += "Then start quorumd on every machine:\n";
     if (ca) out += "  chown quorumd /etc/quorumd/*.key\n";
     out += "  systemctl enable --now quorumd\n";
   }
   if (members > 1)
-    out += "The cluster serves as soon as " + std::to_string(members / 2 + 1) + " of " + std::to_string(members) +
-           " members run.\n";
-  if (ca) out += "Clients need --cacert " + ca->file("ca.crt") + ". Keep " + ca->file("ca.key") + " to yourself.\n";
+    out += std::format("The cluster serves as soon as {} of {} members run.\n", members / 2 + 1, members);
+  if (ca)
+    out += std::format("Clients need --cacert {}. Keep {} to yourself.\n", ca->file("ca.crt"), ca->file("ca.key"));
   return out;
 }
 
@@ -102,8 +104,8 @@ int run_init(const invocation& in) {
   if (all.has_error()) return complain(all.error());
   if (const auto written = write_all(*all, folder, ca); written.has_error()) return complain(written.error());
   if (members.size() % 2 == 0)
-    remark(counted(members.size(), "member") + " survive no more failures than " + std::to_string(members.size() - 1) +
-           ". Odd numbers are better");
+    remark(std::format("{} survive no more failures than {}. Odd numbers are better", counted(members.size(), "member"),
+                       members.size() - 1));
   return print(in.json() ? files_json(in.text("name"), *all) : next_steps(*all, ca));
 }
 

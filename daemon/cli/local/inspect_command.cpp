@@ -56,7 +56,7 @@ class finding_printer {
     if (json_) out_ += found_ == 0 ? "[]\n" : "\n]\n";
     flush();
     if (problems_ != 0) {
-      complain(counted(problems_, "problem") + " would prevent a start");
+      complain(std::format("{} would prevent a start", counted(problems_, "problem")));
       return config::exit_code::corruption;
     }
     return code_;
@@ -104,7 +104,7 @@ storage::result<void> inspect_any_snapshot(storage::file_system& files, const st
   found.path = path;
   found.kind = read ? storage::inspected_kind::snapshot : storage::inspected_kind::problem;
   found.bytes = read ? read->summary.bytes : 0;
-  found.text = read ? "etcd's format, " + counted(read->summary.pairs, "record") : read.error().message();
+  found.text = read ? std::format("etcd's format, {}", counted(read->summary.pairs, "record")) : read.error().message();
   sink(found);
   return {};
 }
@@ -112,7 +112,7 @@ storage::result<void> inspect_any_snapshot(storage::file_system& files, const st
 int run_inspect(const invocation& in) {
   const std::string& what = in.argument(0);
   if (what != "wal" && what != "snapshot")
-    return complain(usage("inspect: expected wal or snapshot, and got " + shown(what)));
+    return complain(usage(std::format("inspect: expected wal or snapshot, and got {}", shown(what))));
   storage::posix_files files;
   const auto input = open_snapshot_input(files, in.argument(1), in);
   if (!input) return complain(input.error());

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -17,7 +18,7 @@ namespace {
 constexpr std::uint16_t default_peer_port = 2380;
 
 error wrong(const std::string& what) {
-  return usage("init: " + what);
+  return usage(std::format("init: {}", what));
 }
 
 /// `HOST`, `HOST:PORT`, or an IPv6 address with or without brackets. Members on this machine get different ports.
@@ -27,7 +28,7 @@ boost::system::result<config::address, config::bad_address> peer_address(std::st
   if (has_port || text.empty()) return config::parse_address(text);
   std::string host(text);
   if (colons != 0 && !text.starts_with('[')) host = "[" + host + "]";
-  auto at = config::parse_address(host + ":" + std::to_string(default_peer_port));
+  auto at = config::parse_address(std::format("{}:{}", host, default_peer_port));
   if (at && at->loopback())
     at->port = static_cast<std::uint16_t>(at->port + 10'000 * std::min<std::size_t>(position, 6));
   return at;
@@ -35,13 +36,15 @@ boost::system::result<config::address, config::bad_address> peer_address(std::st
 
 result<config::member> read_member(const std::string& word, std::size_t position) {
   const std::size_t equals = word.find('=');
-  if (equals == std::string::npos) return wrong("expected NAME=HOST, such as n1=10.0.0.1, and got " + shown(word));
+  if (equals == std::string::npos)
+    return wrong(std::format("expected NAME=HOST, such as n1=10.0.0.1, and got {}", shown(word)));
   config::member m{.name = word.substr(0, equals), .peer = {}};
   if (!config::valid_name(m.name))
-    return wrong(shown(m.name) + " is not a member's name: letters, digits, '.', '_' and '-', a letter or digit first");
+    return wrong(std::format("{} is not a member's name: letters, digits, '.', '_' and '-', a letter or digit first",
+                             shown(m.name)));
   auto peer = peer_address(std::string_view(word).substr(equals + 1), position);
-  if (peer.has_error()) return wrong(m.name + ": " + peer.error().what);
-  if (peer->port == 1) return wrong(m.name + ": clients use the port below it: choose a higher one");
+  if (peer.has_error()) return wrong(std::format("{}: {}", m.name, peer.error().what));
+  if (peer->port == 1) return wrong(std::format("{}: clients use the port below it: choose a higher one", m.name));
   m.peer = std::move(*peer);
   return m;
 }
@@ -49,17 +52,18 @@ result<config::member> read_member(const std::string& word, std::size_t position
 result<void> check_hosts(const std::vector<config::member>& members, bool one_machine) {
   for (const config::member& m : members) {
     if (m.peer.wildcard())
-      return wrong(m.name + ": " + m.peer.host + " is every interface. Name one that others reach");
+      return wrong(std::format("{}: {} is every interface. Name one that others reach", m.name, m.peer.host));
     if (!one_machine && m.peer.loopback())
-      return wrong(m.name + ": the other machines cannot reach " + m.peer.host + ". Name the host as they do");
+      return wrong(
+          std::format("{}: the other machines cannot reach {}. Name the host as they do", m.name, m.peer.host));
     for (const config::member* other = members.data(); other != &m; ++other) {
-      if (other->name == m.name) return wrong(m.name + " is named twice");
+      if (other->name == m.name) return wrong(std::format("{} is named twice", m.name));
       if (other->peer.host != m.peer.host) continue;
       if (!one_machine)
-        return wrong(other->name + " and " + m.name + " are on the same machine, and would fail together");
+        return wrong(std::format("{} and {} are on the same machine, and would fail together", other->name, m.name));
       if (std::abs(int{other->peer.port} - int{m.peer.port}) < 2)
-        return wrong(other->name + " and " + m.name +
-                     " need ports that are at least 2 apart: clients use the port below");
+        return wrong(std::format("{} and {} need ports that are at least 2 apart: clients use the port below",
+                                 other->name, m.name));
     }
   }
   return {};
@@ -87,22 +91,22 @@ std::string bound(const config::address& a) {
 std::string text_of(const std::string& cluster, const std::vector<config::member>& members, const config::member& m,
                     const std::filesystem::path& data, const std::filesystem::path& socket) {
   const config::address client{m.peer.host, static_cast<std::uint16_t>(m.peer.port - 1)};
-  std::string out = "# quorumd on " + m.peer.host + ": the member " + m.name + " of the cluster " + cluster +
-                    ".\n"
-                    "# 'man quorumd.yaml' explains all keys. After a change, run: quorumd check-config FILE\n"
-                    "node:\n  name: " +
-                    yaml(m.name) + "\n  data_dir: " + yaml(data.string()) + "\n\ncluster:\n  name: " + yaml(cluster) +
-                    "\n  members: # the same on every member\n";
-  for (const config::member& each : members) out += "    " + yaml(each.name) + ": " + yaml(each.peer.text()) + "\n";
-  out += "\nlisten:\n  peer: " + bound(m.peer) + "\n  client: " + bound(client) +
-         "\n  admin: " + yaml(socket.string()) + "\n";
-  if (!client.literal()) out += "\nadvertise:\n  client: " + yaml(client.text()) + "\n";
+  std::string out =
+      std::format("# quorumd on {}: the member {} of the cluster {}.\n"
+                  "# 'man quorumd.yaml' explains all keys. After a change, run: quorumd check-config FILE\n"
+                  "node:\n  name: {}\n  data_dir: {}\n\ncluster:\n  name: {}\n  members: # the same on every member\n",
+                  m.peer.host, m.name, cluster, yaml(m.name), yaml(data.string()), yaml(cluster));
+  for (const config::member& each : members)
+    out += std::format("    {}: {}\n", yaml(each.name), yaml(each.peer.text()));
+  out += std::format("\nlisten:\n  peer: {}\n  client: {}\n  admin: {}\n", bound(m.peer), bound(client),
+                     yaml(socket.string()));
+  if (!client.literal()) out += std::format("\nadvertise:\n  client: {}\n", yaml(client.text()));
   return out;
 }
 
 std::string tls_section(const std::filesystem::path& folder, const std::string& name) {
-  return "\ntls:\n  members: required\n  clients: required\n  ca: " + yaml(folder / "ca.crt") +
-         "\n  cert: " + yaml(folder / (name + ".crt")) + "\n  key: " + yaml(folder / (name + ".key")) + "\n";
+  return std::format("\ntls:\n  members: required\n  clients: required\n  ca: {}\n  cert: {}\n  key: {}\n",
+                     yaml(folder / "ca.crt"), yaml(folder / (name + ".crt")), yaml(folder / (name + ".key")));
 }
 
 } // namespace
@@ -110,7 +114,7 @@ std::string tls_section(const std::filesystem::path& folder, const std::string& 
 result<cluster_files> make_member_files(const std::string& cluster, std::span<const std::string> members,
                                         const std::filesystem::path& folder, bool tls) {
   if (!config::valid_name(cluster))
-    return wrong("--name: " + shown(cluster) + " is not a cluster's name: letters, digits, '.', '_' and '-'");
+    return wrong(std::format("--name: {} is not a cluster's name: letters, digits, '.', '_' and '-'", shown(cluster)));
   std::vector<config::member> all;
   for (const std::string& word : members) {
     auto m = read_member(word, all.size());

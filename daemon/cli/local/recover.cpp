@@ -7,6 +7,7 @@
 #include "daemon/server/invited_files.hpp"
 #include "daemon/server/routes_file.hpp"
 
+#include <format>
 #include <set>
 #include <string>
 #include <utility>
@@ -26,8 +27,8 @@ result<survivor> survivor_of(const invocation& in) {
   if (!s.address.empty()) {
     const auto parsed = config::parse_address(s.address);
     if (!parsed)
-      return usage("recover --peer: expected HOST:PORT, at which other members reach this one, and got " +
-                   shown(s.address));
+      return usage(std::format("recover --peer: expected HOST:PORT, at which other members reach this one, and got {}",
+                               shown(s.address)));
   }
   if (!in.has("config")) {
     if (in.has("set")) return usage("recover: --set needs --config FILE");
@@ -49,13 +50,14 @@ result<survivor> survivor_of(const invocation& in) {
 std::string described(const std::string& data_dir, const node::directory_contents& c) {
   std::vector<std::vector<std::string>> lines;
   lines.push_back({"member", escaped_text(c.identity.node_name)});
-  lines.push_back({"cluster", c.identity.cluster_name + " (number " + hex64(c.identity.cluster.value()) + ")"});
+  lines.push_back(
+      {"cluster", std::format("{} (number {})", c.identity.cluster_name, hex64(c.identity.cluster.value()))});
   lines.push_back({"members", c.roster.index ? members_text(c.roster) : "as in the configuration files"});
-  lines.push_back({"last entry", grouped(c.last.value()) + ", of term " + grouped(c.last_term.value())});
-  lines.push_back({"committed", "up to " + grouped(c.commit.value()) + " at least"});
+  lines.push_back({"last entry", std::format("{}, of term {}", grouped(c.last.value()), grouped(c.last_term.value()))});
+  lines.push_back({"committed", std::format("up to {} at least", grouped(c.commit.value()))});
   for (const node::log_end& g : c.further) {
-    lines.push_back({"group " + std::to_string(g.group.value()),
-                     "last entry " + grouped(g.last.value()) + ", of term " + grouped(g.last_term.value())});
+    lines.push_back({std::format("group {}", g.group.value()),
+                     std::format("last entry {}, of term {}", grouped(g.last.value()), grouped(g.last_term.value()))});
   }
   return data_dir + "\n" + in_columns(lines);
 }
@@ -84,20 +86,21 @@ int show(const invocation& in, const survivor& s, const node::directory_contents
   if (!c.further.empty())
     remark("compare the last entry of every group. If survivors are ahead in different groups, choose by the keyspaces "
            "that matter most: only one survivor's data is kept");
-  remark("nothing was changed. If several members survive, use the one with the highest term of its last entry, or, if "
-         "the terms are equal, with the highest last entry: quorumd recover --data-dir " +
-         shell_word(s.data_dir) + " --force-new-cluster");
+  remark(std::format(
+      "nothing was changed. If several members survive, use the one with the highest term of its last entry, or, if "
+      "the terms are equal, with the highest last entry: quorumd recover --data-dir {} --force-new-cluster",
+      shell_word(s.data_dir)));
   return code;
 }
 
 int tell_done(const invocation& in, const node::directory_contents& c) {
   const std::uint64_t unknown = c.last - c.commit;
-  const std::string kept = unknown == 0 ? std::string()
-                                        : ", " + std::to_string(unknown) +
-                                              " of them may not have been committed. Some may have been acknowledged";
+  const std::string kept =
+      unknown == 0 ? std::string()
+                   : std::format(", {} of them may not have been committed. Some may have been acknowledged", unknown);
   if (in.json()) return print(json_of(c));
-  const int code = print(c.identity.node_name + " is now the only member of cluster " + c.identity.cluster_name +
-                         ", with the new number " + hex64(c.identity.cluster.value()) + "\n");
+  const int code = print(std::format("{} is now the only member of cluster {}, with the new number {}\n",
+                                     c.identity.node_name, c.identity.cluster_name, hex64(c.identity.cluster.value())));
   remark((c.further.empty() ? "its log is valid up to entry " : "all its entries are valid; in group 1 up to entry ") +
          std::to_string(c.last.value()) + kept);
   remark("start it, then add the other members again, each with a new data directory: 'quorumd member add "
@@ -120,9 +123,9 @@ void warn_of_dropped_routes(storage::file_system& files, const std::string& data
     }
   }
   if (keys.empty()) return;
-  remark("a new cluster does not inherit the other members' " + listed(std::vector(keys.begin(), keys.end())) +
-         ". Check that this member's configuration has the same before you start it, or tenants can get the keyspace "
-         "'default'");
+  remark(std::format("a new cluster does not inherit the other members' {}. Check that this member's configuration has "
+                     "the same before you start it, or tenants can get the keyspace 'default'",
+                     listed(std::vector(keys.begin(), keys.end()))));
 }
 
 int run_recover(const invocation& in) {
@@ -136,8 +139,8 @@ int run_recover(const invocation& in) {
   if (!done) return complain(done.error());
   for (const node::log_end& g : done->further)
     if (!g.last)
-      remark("this member has nothing of group " + std::to_string(g.group.value()) +
-             ". A new cluster from it lacks that group's keyspaces");
+      remark(std::format("this member has nothing of group {}. A new cluster from it lacks that group's keyspaces",
+                         g.group.value()));
   if (done->lacks_entries)
     remark("this member's log has lost its end. A new cluster from it may lack writes that were acknowledged");
   warn_of_dropped_routes(files, s->data_dir);

@@ -10,6 +10,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <string>
 
 namespace quorumd::cli {
@@ -17,9 +18,11 @@ namespace {
 
 /// The process that listens on the socket: the kernel knows it.
 result<pid_t> process_behind(const std::string& path) {
-  const auto failed = [&] { return error(config::exit_code::unavailable, path + ": " + std::strerror(errno)); };
+  const auto failed = [&] {
+    return error(config::exit_code::unavailable, std::format("{}: {}", path, std::strerror(errno)));
+  };
   const coro::socket_name name(path);
-  if (name.error()) return error(config::exit_code::unavailable, path + ": " + name.error().message());
+  if (name.error()) return error(config::exit_code::unavailable, std::format("{}: {}", path, name.error().message()));
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return failed();
   sockaddr_un at{};
@@ -44,11 +47,12 @@ int run_reload(const invocation& in) {
   const auto process = process_behind(path);
   if (process.has_error()) return complain(process.error());
   if (::kill(*process, SIGHUP) != 0)
-    return complain(error(config::exit_code::unavailable, "process " + std::to_string(*process) +
-                                                              " cannot be told: " + std::strerror(errno) +
-                                                              ". Run this as root or as the daemon's user"));
-  return print("process " + std::to_string(*process) +
-               " reads its configuration and certificates again; its log says what changed, and what was refused\n");
+    return complain(error(config::exit_code::unavailable,
+                          std::format("process {} cannot be told: {}. Run this as root or as the daemon's user",
+                                      *process, std::strerror(errno))));
+  return print(std::format(
+      "process {} reads its configuration and certificates again; its log says what changed, and what was refused\n",
+      *process));
 }
 
 } // namespace

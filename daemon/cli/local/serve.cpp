@@ -33,7 +33,7 @@ int take_invitation(const invocation& in, const std::string& text, const config:
   if (settings.has_error()) return complain(settings.error());
   std::string wrong = daemon::accept_invitation(*token, *settings);
   if (wrong.empty() && !has_tls) wrong = files.keep(token->terms);
-  return wrong.empty() ? config::exit_code::ok : refuse_start("--token: " + wrong);
+  return wrong.empty() ? config::exit_code::ok : refuse_start(std::format("--token: {}", wrong));
 }
 
 /// The terms also hold beside a configured certificate. Otherwise a mode that the file leaves out would become `off`.

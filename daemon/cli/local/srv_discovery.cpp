@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <set>
 #include <vector>
 
@@ -20,11 +21,11 @@ namespace {
 
 /// Adds the targets of the name's SRV records. A name without records adds none.
 result<void> add_targets(const std::string& name, bool tls, std::vector<config::url>& to) {
-  const auto failed = [&](const std::string& why) { return usage("--discovery-srv: " + name + ": " + why); };
+  const auto failed = [&](const std::string& why) { return usage(std::format("--discovery-srv: {}: {}", name, why)); };
   std::vector<unsigned char> answer(NS_MAXMSG);
   const int bytes = ::res_search(name.c_str(), ns_c_in, ns_t_srv, answer.data(), NS_MAXMSG);
   if (bytes < 0 && (h_errno == HOST_NOT_FOUND || h_errno == NO_DATA)) return {};
-  if (bytes < 0) return failed(std::string("the look-up failed: ") + ::hstrerror(h_errno));
+  if (bytes < 0) return failed(std::format("the look-up failed: {}", ::hstrerror(h_errno)));
   ns_msg message;
   if (::ns_initparse(answer.data(), std::min(bytes, NS_MAXMSG), &message) != 0)
     return failed("the answer is malformed");
@@ -40,7 +41,7 @@ result<void> add_targets(const std::string& name, bool tls, std::vector<config::
         ::dn_expand(ns_msg_base(message), ns_msg_end(message), data + target_at, target.data(), NS_MAXDNAME) < 0)
       return failed("the answer is malformed");
     const auto at =
-        config::parse_address(absl::AsciiStrToLower(target.data()) + ":" + std::to_string(::ns_get16(data + port_at)));
+        config::parse_address(std::format("{}:{}", absl::AsciiStrToLower(target.data()), ::ns_get16(data + port_at)));
     if (!at) return failed(at.error().what);
     to.push_back({*at, tls});
   }
@@ -72,20 +73,21 @@ result<void> discover_members(config::etcd_flags& flags) {
   if (auto found = add_targets("_etcd-server-ssl" + suffix, true, targets); !found) return found;
   if (auto found = add_targets("_etcd-server" + suffix, false, targets); !found) return found;
   if (targets.empty())
-    return usage("--discovery-srv: neither _etcd-server-ssl" + suffix + " nor _etcd-server" + suffix +
-                 " has SRV records");
+    return usage(
+        std::format("--discovery-srv: neither _etcd-server-ssl{} nor _etcd-server{} has SRV records", suffix, suffix));
 
   const std::string advertised = flags.text("initial-advertise-peer-urls", "http://localhost:2380");
   std::string members;
   std::set<std::string> own;
   for (const config::url& target : targets) {
-    members += (members.empty() ? "" : ",") + target.at.text() + "=" + target.text();
+    members += std::format("{}{}={}", members.empty() ? "" : ",", target.at.text(), target.text());
     for (const std::string_view text : config::parts_of(advertised, ','))
       if (const auto mine = config::parse_url(text); mine && is_same_place(*mine, target)) own.insert(target.text());
   }
   if (own.size() != 1)
-    return usage("--discovery-srv: expected one SRV record for --initial-advertise-peer-urls " + advertised +
-                 ", found " + std::to_string(own.size()) + " among " + members);
+    return usage(
+        std::format("--discovery-srv: expected one SRV record for --initial-advertise-peer-urls {}, found {} among {}",
+                    advertised, own.size(), members));
   flags.values["initial-cluster"] = members;
   flags.values["initial-advertise-peer-urls"] = *own.begin();
   return {};

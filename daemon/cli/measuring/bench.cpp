@@ -240,8 +240,8 @@ coro::task<void> load_keys(command_context* s, bench_options o, const clients_li
   bench_run run{.options = o, .with = s, .loading = true, .count = o.key_space, .bar = &bar};
   co_await execute(&run, clients);
   if (run.result.errors != 0)
-    throw std::runtime_error(counted(run.result.errors, "key") +
-                             " could not be loaded: " + wire::name_of(run.errors.begin()->first));
+    throw std::runtime_error(std::format("{} could not be loaded: {}", counted(run.result.errors, "key"),
+                                         wire::name_of(run.errors.begin()->first)));
 }
 
 coro::task<int> measure(command_context* s, bench_options o, const clients_list* clients) {
@@ -250,7 +250,8 @@ coro::task<int> measure(command_context* s, bench_options o, const clients_list*
   bench_run run{.options = o, .with = s, .count = o.warmup + o.total, .warmup = o.warmup, .bar = &bar};
   co_await execute(&run, clients);
   bar.clear();
-  for (const auto& [code, times] : run.errors) complain(grouped(times) + " times: " + wire::name_of(code));
+  for (const auto& [code, times] : run.errors)
+    complain(std::format("{} times: {}", grouped(times), wire::name_of(code)));
   const int printed = print(s->json ? bench_json(o, run.result) : bench_text(o, run.result));
   co_return run.result.latency_ns.count() == 0 ? config::exit_code::unavailable : printed;
 }
@@ -277,7 +278,7 @@ int run_bench(const invocation& in) {
   bench_options o;
   const std::string& op = in.argument(0);
   if (op != "put" && op != "get" && op != "mixed")
-    return complain(usage("bench: expected put, get or mixed, and got " + shown(op)));
+    return complain(usage(std::format("bench: expected put, get or mixed, and got {}", shown(op))));
   o.op = op == "put" ? bench_op::put : op == "get" ? bench_op::get : bench_op::mixed;
   o.clients = in.count("clients", o.clients);
   o.connections = in.count("connections", o.connections);
@@ -291,13 +292,14 @@ int run_bench(const invocation& in) {
   constexpr std::uint64_t connections_max = 900; // within 1,024 file descriptors
   constexpr std::uint64_t total_max = 1'000'000'000'000;
   if (o.clients > clients_max || o.connections > std::min(connections_max, o.clients))
-    return complain(usage("bench: expected at most " + grouped(clients_max) + " clients, and at most " +
-                          grouped(connections_max) + " connections but no more than clients"));
+    return complain(
+        usage(std::format("bench: expected at most {} clients, and at most {} connections but no more than clients",
+                          grouped(clients_max), grouped(connections_max))));
   if (o.value_size > kv::request_bytes_max - 64 || o.key_space > total_max || o.total > total_max ||
       o.warmup > total_max)
-    return complain(usage("bench: a number is out of range: a value has at most " +
-                          grouped(kv::request_bytes_max - 64) + " bytes, and a count is at most " +
-                          grouped(total_max)));
+    return complain(
+        usage(std::format("bench: a number is out of range: a value has at most {} bytes, and a count is at most {}",
+                          grouped(kv::request_bytes_max - 64), grouped(total_max))));
   return run_client(in, [&](command_context& s) { return bench(&s, o); });
 }
 
@@ -351,10 +353,10 @@ std::string bench_text(const bench_options& o, const bench_result& r) {
                   "  latency in us: p50 {:.1f}  p90 {:.1f}  p99 {:.1f}  p99.9 {:.1f}  max {:.1f}\n",
                   grouped(static_cast<std::uint64_t>(r.ops_per_second())), r.seconds, us(0.5), us(0.9), us(0.99),
                   us(0.999), microseconds(r.latency_ns.max()));
-  std::string out = std::string(name_of(o.op)) + ": " + counted(o.total, "operation") + " of " +
-                    counted(o.value_size, "byte") + ", " + counted(o.clients, "client") + " over " +
-                    counted(o.connections, "connection");
-  if (o.rate != 0) out += ", open loop at " + grouped(o.rate) + "/s";
+  std::string out =
+      std::format("{}: {} of {}, {} over {}", name_of(o.op), counted(o.total, "operation"),
+                  counted(o.value_size, "byte"), counted(o.clients, "client"), counted(o.connections, "connection"));
+  if (o.rate != 0) out += std::format(", open loop at {}/s", grouped(o.rate));
   return out + "\n" + line + "  " + counted(r.errors, "error") + "\n";
 }
 

@@ -4,6 +4,7 @@
 
 #include <absl/strings/numbers.h>
 #include <algorithm>
+#include <format>
 
 namespace quorumd::cli {
 
@@ -32,11 +33,11 @@ coro::task<int> show_clients(command_context* s, const invocation* in, client::c
   const bool closes = r.action == client::clients_action::close;
   if (!closes || seen.clients.empty())
     for (const auto& [member, why] : seen.failures)
-      remark("the clients of " + member + " are missing: " + why.message());
+      remark(std::format("the clients of {} are missing: {}", member, why.message()));
   if (closes && seen.clients.empty())
     co_return complain(
         error(seen.failures.empty() ? config::exit_code::absent : config::exit_code::unavailable,
-              "found no connection " + shown(in->argument(1)) + ". 'quorumd clients' lists the open ones"));
+              std::format("found no connection {}. 'quorumd clients' lists the open ones", shown(in->argument(1)))));
   std::ranges::stable_sort(seen.clients, std::greater(), [by = in->text("sort")](const client::client_row& c) {
     if (by == "watches" || by == "queued") return static_cast<double>(by == "watches" ? c.watches : c.queued_bytes);
     return by == "bytes" ? c.received_bytes + c.sent_bytes : c.requests;
@@ -51,7 +52,8 @@ int run_clients(const invocation& in) {
   const std::string action = in.argument_count() == 0 ? "list" : in.argument(0);
   client::clients_request r{action == "close" ? close : action == "busiest" ? busiest : list};
   if (r.action == list && action != "list") return complain(no_such_action(in.command(), action));
-  if (r.action != close && in.argument_count() == 2) return complain(usage("clients " + action + " takes no ID"));
+  if (r.action != close && in.argument_count() == 2)
+    return complain(usage(std::format("clients {} takes no ID", action)));
   if (r.action == close && (in.argument_count() != 2 || !absl::SimpleHexAtoi(in.argument(1), &r.id)))
     return complain(usage("clients close: give the ID of a connection, as 'quorumd clients' lists it"));
   return run_client(in, [&](command_context& s) { return show_clients(&s, &in, r); });

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -26,9 +27,9 @@ int code_for(const std::vector<node_sight>& now) {
   std::string why;
   for (const node_sight& n : now) {
     if (n.metrics) return config::exit_code::ok;
-    why += (why.empty() ? "" : "; ") + n.row.name + ": " + n.error;
+    why += std::format("{}{}: {}", why.empty() ? "" : "; ", n.row.name, n.error);
   }
-  return complain(error(config::exit_code::unavailable, "no node sent metrics: " + why));
+  return complain(error(config::exit_code::unavailable, std::format("no node sent metrics: {}", why)));
 }
 
 /// Compares each sight with the one before, until nobody reads the output any more.
@@ -39,7 +40,8 @@ coro::task<int> watch(command_context* s, latency_options o, fleet* f) {
     auto now = co_await f->look();
     if (now.has_error()) {
       if (first || !o.watch || !now.error().is_transient()) co_return complain(now.error());
-      if (!std::exchange(lost, true)) remark(now.error().message() + ". The tables continue when a member answers");
+      if (!std::exchange(lost, true))
+        remark(std::format("{}. The tables continue when a member answers", now.error().message()));
       co_await s->loop.timers().sleep_for(o.interval);
       continue;
     }

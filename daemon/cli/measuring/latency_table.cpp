@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <format>
 #include <span>
 
 namespace quorumd::cli {
@@ -124,7 +125,7 @@ class node_table {
     }
     for (const auto& d : now_.distributions)
       if (d.name == "peer.acknowledged")
-        part("acknowledged by " + phrases::plain_line(d.of), get("peer.acknowledged", d.of));
+        part(std::format("acknowledged by {}", phrases::plain_line(d.of)), get("peer.acknowledged", d.of));
     stage(lines, at, "apply", get("put.apply"));
     if (!is_hotstuff) stage(lines, at, "answer", get("put.answer"));
     stage(lines, at, "reply", get("client.reply"));
@@ -239,16 +240,16 @@ std::string latency_table(const node_sight& n, const client::metrics_reply* earl
     const auto count = static_cast<double>(measured(*n.metrics, earlier, name).count());
     return span.count() == 0 ? std::string("0") : short_number(count / (static_cast<double>(span.count()) / 1000));
   };
-  out += std::string(", ") + client::name_of(n.row.role) + ", " + (earlier == nullptr ? "since its start " : "over ") +
-         duration_text(span, time_style::window) + (earlier == nullptr ? " ago" : "") + ": " + per_second("put.whole") +
-         " puts/s, " + per_second("read.whole") + " reads/s\n";
+  out += std::format(", {}, {}{}{}: {} puts/s, {} reads/s\n", client::name_of(n.row.role),
+                     earlier == nullptr ? "since its start " : "over ", duration_text(span, time_style::window),
+                     earlier == nullptr ? " ago" : "", per_second("put.whole"), per_second("read.whole"));
   if (n.row.timing) out += "  " + health::patience_text(*n.row.timing) + "\n\n";
   return out + node_table(n, earlier).text();
 }
 
 std::string mailbox_table(const node_sight& n, const client::metrics_reply* earlier) {
   std::string out = escaped_text(n.row.name);
-  out += ", " + duration_text(window(*n.metrics, earlier), time_style::window) + "\n";
+  out += std::format(", {}\n", duration_text(window(*n.metrics, earlier), time_style::window));
   return out + node_table(n, earlier).mailboxes();
 }
 

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -28,7 +29,7 @@ int write_file(const std::string& path, std::string_view bytes) {
   const bool written = f != nullptr && std::fwrite(bytes.data(), 1, bytes.size(), f) == bytes.size();
   const bool closed = f != nullptr && std::fclose(f) == 0;
   if (written && closed) return config::exit_code::ok;
-  complain("cannot write " + shown(path) + ": " + std::strerror(errno));
+  complain(std::format("cannot write {}: {}", shown(path), std::strerror(errno)));
   return config::exit_code::unavailable;
 }
 
@@ -42,8 +43,8 @@ coro::task<int> take_profile(command_context* s, profile_options o) {
   const std::string file = o.file.empty() ? "quorumd." + o.what + ".prof" : o.file;
   const int code = write_file(file, p->bytes);
   if (code != config::exit_code::ok) co_return code;
-  remark(file + ": " + std::string(p->note) + ". Read it with: google-pprof --text quorumd " +
-         (is_stream(file) ? "FILE" : file));
+  remark(std::format("{}: {}. Read it with: google-pprof --text quorumd {}", file, p->note,
+                     is_stream(file) ? "FILE" : file));
   co_return config::exit_code::ok;
 }
 
@@ -74,7 +75,7 @@ int run_profile(const invocation& in) {
   profile_options o{
       .what = in.argument(0), .length = std::chrono::seconds(in.count("seconds", 10)), .file = in.text("out")};
   if (o.what != "cpu" && o.what != "heap" && o.what != "mailbox")
-    return complain(usage("profile: expected cpu, heap or mailbox, and got " + shown(o.what)));
+    return complain(usage(std::format("profile: expected cpu, heap or mailbox, and got {}", shown(o.what))));
   if (o.length > std::chrono::seconds(300)) return complain(usage("profile: --seconds is at most 300"));
   return run_client(in, [&](command_context& s) {
     if (s.options.endpoints.front().socket_path.empty()) return refuse_endpoint();

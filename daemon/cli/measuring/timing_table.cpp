@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <vector>
 
 namespace quorumd::cli {
@@ -28,14 +29,14 @@ std::string alarms_text(std::uint32_t alarms) {
 std::string other_timeouts(const client::timing_report& t) {
   const auto configured = std::ranges::find(t.line.alarms, t.configured, &client::alarm_count::timeout);
   const std::uint32_t alarms = configured == t.line.alarms.end() ? 0 : configured->alarms;
-  std::string out = "  election_timeout " + duration_text(t.configured, time_style::timeout) + ": " +
-                    (alarms == 0 ? "no false alarm" : counted(alarms, "false alarm")) + " in " +
-                    observed_text(t.line.observed);
+  std::string out =
+      std::format("  election_timeout {}: {} in {}", duration_text(t.configured, time_style::timeout),
+                  alarms == 0 ? "no false alarm" : counted(alarms, "false alarm"), observed_text(t.line.observed));
   for (const client::alarm_count& c : t.line.alarms)
     if (c.timeout != t.configured)
-      out += "; " + duration_text(c.timeout, time_style::timeout) + ": " + alarms_text(c.alarms);
-  return out + "\n  measured timeout, now " + duration_text(t.advised, time_style::timeout) + ": " +
-         alarms_text(t.line.advised_alarms) + "\n";
+      out += std::format("; {}: {}", duration_text(c.timeout, time_style::timeout), alarms_text(c.alarms));
+  return std::format("{}\n  measured timeout, now {}: {}\n", out, duration_text(t.advised, time_style::timeout),
+                     alarms_text(t.line.advised_alarms));
 }
 
 std::string paragraph_of(std::span<const client::status_row> rows, const client::status_row& r) {
@@ -45,22 +46,27 @@ std::string paragraph_of(std::span<const client::status_row> rows, const client:
     append_escaped(out, r.error);
     return out + "\n";
   }
-  if (!r.timing) return out + ": its version does not report its timing\n";
+  if (!r.timing) return std::format("{}: its version does not report its timing\n", out);
   const client::timing_report& t = *r.timing;
   const bool leads = r.role == raft::role::leader;
   const auto leader = std::ranges::find(rows, r.leader, &client::status_row::id);
-  out += leads ? " leads" : leader == rows.end() ? " knows no leader" : " follows " + escaped_text(leader->name);
-  out += std::string(" (raft.timing: ") + client::name_of(t.mode) + ")\n  " + health::patience_text(t) + "\n";
+  out += leads                  ? " leads"
+         : leader == rows.end() ? " knows no leader"
+                                : std::format(" follows {}", escaped_text(leader->name));
+  out += std::format(" (raft.timing: {})\n  {}\n", client::name_of(t.mode), health::patience_text(t));
   if (t.mode == client::timing_mode::fixed) return out;
-  if (t.false_elections != 0) out += "  " + counted(t.false_elections, "false election") + " since its start\n";
-  if (leads) return out + "  a heartbeat leaves every " + duration_text(t.heartbeat, time_style::timeout) + "\n";
+  if (t.false_elections != 0)
+    out += std::format("  {} since its start\n", counted(t.false_elections, "false election"));
+  if (leads)
+    return std::format("{}  a heartbeat leaves every {}\n", out, duration_text(t.heartbeat, time_style::timeout));
   if (t.line.alarms.empty() && t.heartbeat.count() == 0 && r.leader)
-    return out + "  nothing is measured: the leader has fixed timing\n";
-  if (t.line.alarms.empty()) return out + "  nothing is measured yet\n";
-  return out + "  the leader was late by " + duration_text(t.line.largest, time_style::timeout) + " at most in " +
-         observed_text(std::min<std::chrono::microseconds>(t.line.observed, std::chrono::minutes(10))) + ", and by " +
-         duration_text(t.line.percentile, time_style::timeout) + " at p99.9 of " + observed_text(t.line.observed) +
-         "\n" + other_timeouts(t);
+    return std::format("{}  nothing is measured: the leader has fixed timing\n", out);
+  if (t.line.alarms.empty()) return std::format("{}  nothing is measured yet\n", out);
+  return std::format("{}  the leader was late by {} at most in {}, and by {} at p99.9 of {}\n{}", out,
+                     duration_text(t.line.largest, time_style::timeout),
+                     observed_text(std::min<std::chrono::microseconds>(t.line.observed, std::chrono::minutes(10))),
+                     duration_text(t.line.percentile, time_style::timeout), observed_text(t.line.observed),
+                     other_timeouts(t));
 }
 
 void append_line(json_writer& w, const client::line_report& line) {

@@ -102,10 +102,10 @@ std::string summary(const std::vector<node_sight>& now, const std::vector<node_s
   const auto leads = [](const node_sight& n) { return n.row.error.empty() && n.row.role == raft::role::leader; };
   const auto leader = std::find_if(now.begin(), now.end(), leads);
   if (leader == now.end()) return "no leader";
-  std::string out = "leader " + escaped_text(leader->row.name) + ", term " + std::to_string(leader->row.term.value());
+  std::string out = std::format("leader {}, term {}", escaped_text(leader->row.name), leader->row.term.value());
   const auto has_store = [](const node_sight& n) { return n.row.has_store(); };
   const auto counted_at = has_store(*leader) ? leader : std::ranges::find_if(now, has_store);
-  if (counted_at != now.end()) out += ", revision " + grouped(counted_at->row.revision.value());
+  if (counted_at != now.end()) out += std::format(", revision {}", grouped(counted_at->row.revision.value()));
   if (leader->row.of_keyspace) return out; // the rates are those of all keyspaces
   double puts = 0;
   double reads = 0;
@@ -121,7 +121,7 @@ std::string summary(const std::vector<node_sight>& now, const std::vector<node_s
       puts += static_cast<double>(c.get("put.whole").count()) / c.seconds();
     reads += static_cast<double>(c.get("read.whole").count()) / c.seconds();
   }
-  if (known) out += "; " + short_number(puts) + " puts/s, " + short_number(reads) + " reads/s";
+  if (known) out += std::format("; {} puts/s, {} reads/s", short_number(puts), short_number(reads));
   return out;
 }
 
@@ -144,7 +144,7 @@ std::vector<std::string> top_frame(const std::vector<node_sight>& now, const std
   for (const auto& r : rows)
     for (std::size_t i = 0; i < frame_columns; ++i) widths[i] = std::max(widths[i], r[i].size());
   const auto reached = std::count_if(now.begin(), now.end(), is_reached);
-  std::vector<std::string> lines{std::to_string(reached) + " of " + counted(now.size(), "member") + " reached",
+  std::vector<std::string> lines{std::format("{} of {} reached", reached, counted(now.size(), "member")),
                                  summary(now, earlier), ""};
   const std::vector<std::size_t> fitting = columns_that_fit(widths, width, narrow_top_drops);
   for (const auto& r : rows) {
@@ -157,7 +157,7 @@ std::vector<std::string> top_frame(const std::vector<node_sight>& now, const std
     lines.push_back(std::move(line));
   }
   for (const node_sight& n : now)
-    if (!is_reached(n)) lines.push_back(escaped_text(n.row.name) + ": " + escaped_text(n.error));
+    if (!is_reached(n)) lines.push_back(std::format("{}: {}", escaped_text(n.row.name), escaped_text(n.error)));
   if (std::ranges::any_of(now, [](const node_sight& n) { return n.row.of_keyspace; }))
     lines.emplace_back("only clients of the keyspace 'default' get the members' measurements");
   return lines;
@@ -180,7 +180,8 @@ std::vector<std::string> keyspace_frame(const keyspace_sight& now, const keyspac
                      size_text(static_cast<double>(row.record.settings.quota_bytes)),
                      short_number(static_cast<double>(row.watches))});
   }
-  std::string text = "\nThe busiest and largest of " + counted(now.total, "keyspace") + "; requests and watches at ";
+  std::string text =
+      std::format("\nThe busiest and largest of {}; requests and watches at ", counted(now.total, "keyspace"));
   append_escaped(text, now.member);
   return cropped_lines(text + "\n" + in_columns(cells), width);
 }
@@ -189,8 +190,9 @@ std::vector<std::string> busiest_frame(const client_sight& now, std::size_t widt
   // Questions about the cluster, such as those of `top`, have no size.
   if (now.prefixes.empty() && std::ranges::all_of(now.clients, [](const auto& c) { return c.received_bytes == 0; }))
     return {};
-  return cropped_lines("\nThe busiest clients and prefixes\n" + clients_tables(now, client::clients_action::busiest),
-                       width);
+  return cropped_lines(
+      std::format("\nThe busiest clients and prefixes\n{}", clients_tables(now, client::clients_action::busiest)),
+      width);
 }
 
 } // namespace quorumd::cli

@@ -32,7 +32,7 @@ std::string sites_table(const std::vector<client::site_row>& sites) {
     lines.push_back({s.name, mode_text(s), s.version.empty() ? "never" : age_text(s.report_age),
                      s.reads ? age_text(s.read_age) : "-", s.version.empty() ? "-" : s.version,
                      s.certificate_expiry_s == 0 ? "-" : coro::utc_text(s.certificate_expiry_s * 1000).substr(0, 10),
-                     s.error.empty() ? "-" : age_text(s.error_age) + " ago, " + s.error});
+                     s.error.empty() ? "-" : std::format("{} ago, {}", age_text(s.error_age), s.error)});
   return in_columns(lines);
 }
 
@@ -63,7 +63,7 @@ coro::task<int> show_links(command_context* s, bool shows_all) {
   if (s->json) co_return print(links_json(*links) + "\n");
   const bool shows_sites = shows_all && !links->sites.empty();
   if (links->rows.empty() && !shows_sites) remark("this cluster has no link and no copy");
-  if (links->more) remark("only the first " + grouped(client::link_rows_max) + " copies and sites are shown");
+  if (links->more) remark(std::format("only the first {} copies and sites are shown", grouped(client::link_rows_max)));
   co_return print(links_table(links->rows, shows_all) + (shows_sites ? "\n" + sites_table(links->sites) : ""));
 }
 
@@ -83,7 +83,8 @@ int print_section(const command_context& s, const site_terms& t, const std::vect
       keys.emplace_back(key, "\"/etc/quorumd/link/" + file + "\"");
   std::string out;
   for (const auto& [key, value] : keys)
-    out += s.json ? (out.empty() ? "\"" : ",\"") + key + "\":" + value : "  " + key + ": " + value + "\n";
+    out += s.json ? std::format("{}{}\":{}", out.empty() ? "\"" : ",\"", key, value)
+                  : std::format("  {}: {}\n", key, value);
   return print(s.json ? "{\"link\":{" + out + "}}\n" : "link:\n" + out);
 }
 
@@ -98,11 +99,12 @@ coro::task<int> allow_site(command_context* s, site_terms t, const ca_folder* ca
     co_return complain(written.error());
   if (!*guarded) remark("authentication is off, so every client may still use every key. Run 'quorumd auth enable'");
   if (ca != nullptr)
-    remark("copy " + ca->file(t.name + ".crt") + ", " + ca->file(t.name + ".key") +
-           " and the ca.crt of this cluster's members to /etc/quorumd/link/ on each member of the site");
+    remark(std::format(
+        "copy {}, {} and the ca.crt of this cluster's members to /etc/quorumd/link/ on each member of the site",
+        ca->file(t.name + ".crt"), ca->file(t.name + ".key")));
   else if (*guarded)
-    remark("the site needs a client certificate whose common name is " + t.name +
-           ". With --dir this command issues one");
+    remark(std::format(
+        "the site needs a client certificate whose common name is {}. With --dir this command issues one", t.name));
   remark("add this to the configuration of each member of the site, and run 'quorumd reload' there");
   std::vector<std::string> endpoints;
   for (const client::status_row& r : *rows)
@@ -113,16 +115,18 @@ coro::task<int> allow_site(command_context* s, site_terms t, const ca_folder* ca
 int run_allow(const invocation& in) {
   const site_terms t{.name = in.argument(1), .reads = in.all("reads"), .writes = in.all("writes")};
   if (!config::valid_name(t.name))
-    return complain(usage("link allow: a site's name has letters, digits and ._-, unlike " + shown(t.name)));
+    return complain(
+        usage(std::format("link allow: a site's name has letters, digits and ._-, unlike {}", shown(t.name))));
   std::vector<std::string> all = t.reads;
   all.insert(all.end(), t.writes.begin(), t.writes.end());
   if (all.empty()) return complain(usage("link allow: --reads or --writes is missing"));
   if (const auto wrong = config::objection_to_prefixes(all))
     return complain(usage(std::format("link allow: {}", wrong->message())));
   for (const std::string& prefix : all) {
-    if (!is_utf8(prefix)) return complain(usage("link allow: a configuration cannot name " + shown(prefix)));
+    if (!is_utf8(prefix))
+      return complain(usage(std::format("link allow: a configuration cannot name {}", shown(prefix))));
     if (!prefix.ends_with('/'))
-      remark(shown(prefix) + " covers every key that begins so. With a final / it covers one folder");
+      remark(std::format("{} covers every key that begins so. With a final / it covers one folder", shown(prefix)));
   }
   const ca_folder ca(in.text("dir"));
   std::optional<tls::identity> made;
@@ -134,11 +138,11 @@ int run_allow(const invocation& in) {
   } else if (in.has("dir")) {
     const auto had = tls::describe_file(file);
     if (!had || !had->front().is_user)
-      return complain(usage("link allow: " + file + " is no user's certificate. Choose another name"));
+      return complain(usage(std::format("link allow: {} is no user's certificate. Choose another name", file)));
     if (const auto usable = ca.check(file); usable.has_error())
-      return complain(usage("link allow: " + usable.error().message() +
-                            ". For a new key, run 'quorumd cert issue --user " + t.name +
-                            " --force' with this --dir first"));
+      return complain(usage(
+          std::format("link allow: {}. For a new key, run 'quorumd cert issue --user {} --force' with this --dir first",
+                      usable.error().message(), t.name)));
   }
   return run_client(in, [&](command_context& s) { return allow_site(&s, t, in.has("dir") ? &ca : nullptr, made); });
 }
@@ -153,12 +157,14 @@ coro::task<int> deny_site(command_context* s, std::string name) {
   const auto guarded = co_await needs_users(s);
   if (guarded.has_error()) co_return complain(guarded.error());
   if (!*guarded)
-    co_return complain(
-        error(config::exit_code::unavailable, "the user " + shown(name) + " is deleted, but authentication is " +
-                                                  "off, so the site still gets in. Run 'quorumd auth enable'"));
+    co_return complain(error(
+        config::exit_code::unavailable,
+        std::format(
+            "the user {} is deleted, but authentication is off, so the site still gets in. Run 'quorumd auth enable'",
+            shown(name))));
   remark("its copies stay, read-only. 'quorumd link release PREFIX' makes one writable. If the site was stolen, run "
          "'quorumd cert revoke' too, before the name is allowed again");
-  co_return say_done(*s, "The site " + shown(name) + " is shut out");
+  co_return say_done(*s, std::format("The site {} is shut out", shown(name)));
 }
 
 /// Deletes the mark, or replaces it by one that any home may take over.
@@ -166,9 +172,10 @@ coro::task<int> change_mark(command_context* s, std::string prefix, bool release
   const auto found = co_await look_at_prefix(s, prefix);
   if (found.has_error()) co_return complain(found.error());
   if (!found->second && !force)
-    co_return complain(error(config::exit_code::unavailable,
-                             shown(prefix) + " is no copy in this cluster. 'quorumd link status' lists the copies" +
-                                 (releases ? "" : ". Run this in the cluster that has the copy, never at the source")));
+    co_return complain(
+        error(config::exit_code::unavailable,
+              std::format("{} is no copy in this cluster. 'quorumd link status' lists the copies{}", shown(prefix),
+                          releases ? "" : ". Run this in the cluster that has the copy, never at the source")));
   const std::string mark_key = link::mark_key_of(prefix);
   const std::string mode_key = link::mode_key_of(prefix);
   const std::string blank = link::mark().text();
@@ -184,14 +191,15 @@ coro::task<int> change_mark(command_context* s, std::string prefix, bool release
     remark("remove the prefix from the site's section link. Otherwise the link makes it a copy again when it is empty. "
            "The keys have no leases, so delete any copied locks");
   co_return say_done(
-      *s, "The keys under " + shown(prefix) +
-              (releases ? " are writable" : " will be replaced by those of the source, when the link reaches both"));
+      *s,
+      std::format("The keys under {}{}", shown(prefix),
+                  releases ? " are writable" : " will be replaced by those of the source, when the link reaches both"));
 }
 
 int run_accept(const invocation& in) {
   const std::string prefix = in.argument_count() > 1 ? in.argument(1) : "";
   if (in.argument_count() > 1 && !can_be_copied(prefix))
-    return complain(usage(std::string("link accept: ") + kv::describe(kv::errc::mark_invalid)));
+    return complain(usage(std::format("link accept: {}", kv::describe(kv::errc::mark_invalid))));
   return run_client(in, [&](command_context& s) { return accept_losses(&s, prefix, in.has("force")); });
 }
 
@@ -205,22 +213,23 @@ coro::task<int> limit_copy(command_context* s, std::string prefix, std::optional
   const client::call_result answer = co_await send(s, std::move(change), again::yes);
   if (answer.has_error()) co_return complain(answer.error());
   if (!found->second)
-    remark(shown(prefix) + " is no copy in this cluster yet. A limit counts only in the copy's cluster");
-  co_return say_done(*s, "The copy of " + shown(prefix) +
-                             (bytes ? " has a limit of " + config::format_size(*bytes) : " has the default limit"));
+    remark(std::format("{} is no copy in this cluster yet. A limit counts only in the copy's cluster", shown(prefix)));
+  co_return say_done(*s, std::format("The copy of {}{}", shown(prefix),
+                                     bytes ? std::format(" has a limit of {}", config::format_size(*bytes))
+                                           : " has the default limit"));
 }
 
 int run_limit(const invocation& in) {
   if (in.argument_count() < 3) return complain(usage("link limit: expected a PREFIX, and a SIZE or 'default'"));
   if (!can_be_copied(in.argument(1)))
-    return complain(usage(std::string("link limit: ") + kv::describe(kv::errc::mark_invalid)));
+    return complain(usage(std::format("link limit: {}", kv::describe(kv::errc::mark_invalid))));
   const auto bytes = config::parse_size(in.argument(2));
   if (bytes.value_or(0) == 0 && in.argument(2) != "default")
-    return complain(
-        usage("link limit: expected a size above 0, such as 64MiB, or 'default', got " + shown(in.argument(2))));
+    return complain(usage(std::format("link limit: expected a size above 0, such as 64MiB, or 'default', got {}",
+                                      shown(in.argument(2)))));
   if (bytes && *bytes < 1024 && is_bare_number(in.argument(2)))
-    return complain(usage("link limit: " + shown(in.argument(2)) +
-                          " means bytes, and would stop the link. Add a unit, as in " + in.argument(2) + "MiB"));
+    return complain(usage(std::format("link limit: {} means bytes, and would stop the link. Add a unit, as in {}MiB",
+                                      shown(in.argument(2)), in.argument(2))));
   return run_client(in, [&](command_context& s) { return limit_copy(&s, in.argument(1), bytes); });
 }
 
@@ -236,22 +245,23 @@ int run_link(const invocation& in) {
       action != "limit")
     return complain(no_such_action(in.command(), action));
   for (const char* option : {"reads", "writes", "dir"})
-    if (in.has(option) && action != "allow") return complain(usage("link " + action + " has no --" + option));
+    if (in.has(option) && action != "allow") return complain(usage(std::format("link {} has no --{}", action, option)));
   if (in.has("force") && action != "reset" && action != "accept")
-    return complain(usage("link " + action + " has no --force"));
-  if (in.has("all") && action != "status") return complain(usage("link " + action + " has no --all"));
+    return complain(usage(std::format("link {} has no --force", action)));
+  if (in.has("all") && action != "status") return complain(usage(std::format("link {} has no --all", action)));
   if (action == "limit") return run_limit(in);
   if (const std::size_t most = action == "status" ? 1 : 2; in.argument_count() > most)
-    return complain(usage("link " + action + ": " + shown(in.argument(most)) + " is one argument too many"));
+    return complain(usage(std::format("link {}: {} is one argument too many", action, shown(in.argument(most)))));
   if (action == "status")
     return run_client(in, [&](command_context& s) { return show_links(&s, in.has("all") || output_columns()); });
   if (action == "accept") return run_accept(in);
   if (in.argument_count() < 2)
-    return complain(usage("link " + action + (of_site ? ": SITE" : ": PREFIX") + " is missing"));
+    return complain(usage(std::format("link {}{} is missing", action, of_site ? ": SITE" : ": PREFIX")));
   if (action == "allow") return run_allow(in);
   const std::string& word = in.argument(1);
   if (action == "deny") return run_client(in, [&](command_context& s) { return deny_site(&s, word); });
-  if (!can_be_copied(word)) return complain(usage("link " + action + ": " + kv::describe(kv::errc::mark_invalid)));
+  if (!can_be_copied(word))
+    return complain(usage(std::format("link {}: {}", action, kv::describe(kv::errc::mark_invalid))));
   return run_client(in,
                     [&](command_context& s) { return change_mark(&s, word, action == "release", in.has("force")); });
 }

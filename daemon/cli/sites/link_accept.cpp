@@ -44,9 +44,9 @@ coro::task<result<void>> check_linked(command_context* s, std::string prefix) {
           unavailable,
           std::format("{} is only a part of the link {}. Name that prefix, or add --force if another link has this one",
                       shown(prefix), shown(p)));
-  const std::string unknown = "this cluster knows no link under " + shown(prefix);
+  const std::string unknown = std::format("this cluster knows no link under {}", shown(prefix));
   if (has_roles) co_return error(unavailable, std::format("{}. Add --force if there is one", unknown));
-  remark(unknown + ". The command has no effect on a link with a shorter prefix");
+  remark(std::format("{}. The command has no effect on a link with a shorter prefix", unknown));
   co_return result<void>();
 }
 
@@ -80,9 +80,10 @@ coro::task<int> write_acceptances(command_context* s, std::vector<std::string> p
     if (!prefix.empty()) under += (under.empty() ? " under " : ", ") + shown(prefix);
   }
   remark("a site that is cut off follows when it returns");
-  co_return print(s->json ? "{}\n"
-                          : "All copies of this cluster's keys" + under +
-                                " will drop the writes that it has lost so far\n");
+  co_return print(
+      s->json
+          ? "{}\n"
+          : std::format("All copies of this cluster's keys{} will drop the writes that it has lost so far\n", under));
 }
 
 } // namespace

@@ -10,6 +10,7 @@
 #include "daemon/marks/mark.hpp"
 
 #include <algorithm>
+#include <format>
 #include <optional>
 
 namespace quorumd::cli {
@@ -88,8 +89,8 @@ std::optional<std::string> clash(const site_terms& t, std::string_view other, co
     if (writes) mine.insert(mine.end(), t.reads.begin(), t.reads.end());
     for (const std::string& prefix : mine)
       if (!r.end.empty() && overlap(prefix, r.key))
-        return shown(prefix) + " overlaps " + shown(r.key) + ", which the site " + shown(other) +
-               (writes ? " writes" : " reads from the centre") + ". Each key has one source";
+        return std::format("{} overlaps {}, which the site {}{}. Each key has one source", shown(prefix), shown(r.key),
+                           shown(other), writes ? " writes" : " reads from the centre");
   }
   return std::nullopt;
 }
@@ -111,8 +112,9 @@ coro::task<int> check_copies(command_context* s, const site_terms* t) {
       const auto overlaps = [copy](std::string_view prefix) { return overlap(prefix, copy); };
       if (std::ranges::any_of(t->reads, overlaps) ||
           (std::ranges::any_of(t->writes, overlaps) && std::ranges::count(t->writes, copy) == 0))
-        co_return refuse_site("a prefix overlaps " + shown(copy) +
-                              ", which is a copy. Each key has one source. 'quorumd " + "link release' ends a copy");
+        co_return refuse_site(std::format(
+            "a prefix overlaps {}, which is a copy. Each key has one source. 'quorumd link release' ends a copy",
+            shown(copy)));
     }
     next = marks->more && !marks->kvs.empty() ? std::string(marks->kvs.back().key) + '\0' : "";
   }
@@ -127,7 +129,7 @@ coro::task<int> check_terms(command_context* s, const site_terms* t, std::string
   if (roles.has_error()) co_return complain(roles.error());
   // The role is made first, so a user without it was not made for a site.
   if (t->name == kv::root_name || (user->exists && std::ranges::count(roles->names, role) == 0))
-    co_return refuse_site("the user " + shown(t->name) + " is no site. Choose another name");
+    co_return refuse_site(std::format("the user {} is no site. Choose another name", shown(t->name)));
   for (const std::string& other : roles->names) {
     if (other == role || !other.starts_with(site_roles)) continue;
     const facts_result its = co_await ask_account(s, kind::role, other);
@@ -140,8 +142,9 @@ coro::task<int> check_terms(command_context* s, const site_terms* t, std::string
     const auto found = co_await look_at_prefix(s, prefix);
     if (found.has_error()) co_return complain(found.error());
     if (found->first && !found->second)
-      co_return refuse_site("this cluster has keys under " + shown(prefix) + " that are no copy. To " +
-                            "let the site replace them, run 'quorumd link reset --force' with the prefix first");
+      co_return refuse_site(std::format("this cluster has keys under {} that are no copy. To let the site replace "
+                                        "them, run 'quorumd link reset --force' with the prefix first",
+                                        shown(prefix)));
   }
   co_return config::exit_code::ok;
 }
@@ -229,7 +232,8 @@ coro::task<int> shut_out_site(command_context* s, std::string name) {
   if (known.has_error()) co_return complain(known.error());
   const std::string report = link::report_key_of(name);
   if (!known->exists)
-    co_return refuse_site("there is no site " + shown(name) + ". 'quorumd role list' shows sites as link:NAME");
+    co_return refuse_site(
+        std::format("there is no site {}. 'quorumd role list' shows sites as link:NAME", shown(name)));
   std::vector<kv::command> all{kv::auth_command{kv::delete_user{name}},
                                kv::delete_range{.key = report, .range_end = {}},
                                kv::auth_command{kv::delete_role{role}}};

@@ -5,6 +5,7 @@
 #include "daemon/receipt/verify.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::library {
@@ -175,7 +176,7 @@ v1::proof verify_receipt(const std::string& document, const std::string& charter
   const auto trusted = receipt::parse_hash(charter_hash);
   if (!trusted) throw v1::error(v1::errc::invalid, "the hash of a charter has 64 hexadecimal digits");
   auto p = receipt::verify(receipt::standard_verifier(), document, trusted);
-  if (!p) throw v1::error(v1::errc::invalid, "the receipt is not valid: " + p.error().text);
+  if (!p) throw v1::error(v1::errc::invalid, std::format("the receipt is not valid: {}", p.error().text));
   v1::proof out{.cluster = p->charter.name,
                 .charter_hash = hex_of_bytes(p->charter_hash),
                 .signers = {},
@@ -201,7 +202,7 @@ coro::task<v1::changes> watch(line* l, v1::range keys, v1::position from, millis
   const std::uint64_t restores = l->restores();
   const auto refuse_if_restored = [&] {
     if (l->positions().take_stale(keys, from.revision) || l->restores() != restores)
-      throw v1::error(v1::errc::compacted, std::string(client::restored_text) + ". Read the keys again");
+      throw v1::error(v1::errc::compacted, std::format("{}. Read the keys again", client::restored_text));
   };
   refuse_if_restored();
   v1::changes out;

@@ -8,6 +8,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::library {
@@ -125,7 +126,8 @@ coro::task<std::shared_ptr<client::client_session>> line::find_session(coro::tim
   if (session_) co_return session_;
   const auto fresh = std::make_shared<client::client_session>(client_, entropy_);
   const auto opened = co_await fresh->open(until, 1h);
-  if (!opened) throw v1::error(meaning_of(opened.error()), "the write was not sent: " + opened.error().message());
+  if (!opened)
+    throw v1::error(meaning_of(opened.error()), std::format("the write was not sent: {}", opened.error().message()));
   session_ = fresh;
   co_return session_;
 }

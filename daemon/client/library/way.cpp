@@ -3,6 +3,7 @@
 #include "daemon/client/endpoint_list.hpp"
 
 #include <algorithm>
+#include <format>
 #include <functional>
 #include <utility>
 
@@ -38,8 +39,8 @@ void check_jwt(const std::string& jwt, const std::string& user) {
 way way_of(const v1::options& o, const std::string& keyspace) {
   if (const auto flaw = client::objection_to_selecting(keyspace)) throw v1::error(v1::errc::invalid, flaw->message());
   client::endpoint_list list = client::parse_endpoint_list(o.endpoints);
-  demand(!list.wrong,
-         "expected the endpoints as HOST:PORT, with commas between, and got '" + list.wrong.value_or("") + "'");
+  demand(!list.wrong, std::format("expected the endpoints as HOST:PORT, with commas between, and got '{}'",
+                                  list.wrong.value_or("")));
   demand(o.timeout.count() > 0, "the timeout must be positive");
   if (!o.jwt.empty()) check_jwt(o.jwt, o.user);
   demand(std::max(o.user.size(), o.password.size()) <= 4096, "a user or a password is too long");

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
+#include <format>
 #include <string>
 #include <variant>
 #include <vector>
@@ -38,8 +39,8 @@ bool has_remarks(std::span<const std::byte> payload) {
 void check_version(std::uint16_t version) {
   if (version != 0 && version <= command_version) [[likely]]
     return;
-  refuse(codec_errc::unknown_kind, "a command has version " + std::to_string(version) +
-                                       ", and this quorumd knows 1 to " + std::to_string(command_version));
+  refuse(codec_errc::unknown_kind,
+         std::format("a command has version {}, and this quorumd knows 1 to {}", version, command_version));
 }
 
 std::uint16_t needed_version(const command& c, const session_call& call, const caller& by) {

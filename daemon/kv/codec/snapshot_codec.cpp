@@ -9,6 +9,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <algorithm>
 #include <array>
+#include <format>
 #include <string>
 #include <type_traits>
 #include <vector>
@@ -291,8 +292,8 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
         version > (settings ? snapshot_settings_version
                    : state  ? snapshot_state_version
                             : snapshot_section_version))
-      refuse(codec_errc::unknown_kind, "a section of kind " + std::to_string(kind) + ", version " +
-                                           std::to_string(version) + ", which this quorumd does not know");
+      refuse(codec_errc::unknown_kind,
+             std::format("a section of kind {}, version {}, which this quorumd does not know", kind, version));
     rest = rest.subspan(snapshot_section_head_bytes);
     const std::size_t padded = data_words(bytes) * word_bytes;
     require(padded <= rest.size(), codec_errc::malformed, "a section is cut short");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <optional>
 #include <string_view>
 
@@ -24,7 +25,8 @@ keyspaces_answer objection_to(const std::vector<client::status_row>& members) {
   for (const client::status_row& r : members)
     if (!r.error.empty())
       return {.error = request_errc::refused,
-              .text = r.name + " does not answer. All members must run when a keyspace lists the first certificate"};
+              .text = std::format(
+                  "{} does not answer. All members must run when a keyspace lists the first certificate", r.name)};
   return {};
 }
 
@@ -111,7 +113,7 @@ void certificate_claims::check(const job& j, std::vector<std::string> unchecked,
     if (found.error != request_errc::none) return then(found);
     if (!is_listed(found, certificate)) return check(j, unchecked, claims, then);
     then({.error = request_errc::refused,
-          .text = "the certificate " + certificate + " selects the keyspace " + owner + " already"});
+          .text = std::format("the certificate {} selects the keyspace {} already", certificate, owner)});
   });
 }
 
@@ -150,8 +152,9 @@ void certificate_claims::undo(const job& j, const client::keyspace_row& made, co
                                       .before = j->what.settings};
   send_(back, j->deadline, [this, j, refusal](const keyspaces_answer& undone) {
     if (undone.error == request_errc::none) return release(j, refusal);
-    j->done({.error = request_errc::unknown,
-             .text = refusal.text + ", and " + j->what.name + " may list it too: see 'quorumd keyspace show'"});
+    j->done(
+        {.error = request_errc::unknown,
+         .text = std::format("{}, and {} may list it too: see 'quorumd keyspace show'", refusal.text, j->what.name)});
   });
 }
 

@@ -4,6 +4,7 @@
 
 #include "daemon/node/common/members/beginning.hpp"
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -59,8 +60,9 @@ void add_newcomer(keyspace& k, const client::member_spec& m, const member_receiv
   for (const client::member_row& row : k.cluster().members().rows) {
     if (row.name != m.name) continue;
     if (!wire::is_at(row.address, row.urls, m.address)) // a certificate may prove only the host
-      return done({request_errc::refused,
-                   m.name + " is a member at " + row.address + ". If it has moved, run 'quorumd member update'"});
+      return done(
+          {request_errc::refused,
+           std::format("{} is a member at {}. If it has moved, run 'quorumd member update'", m.name, row.address)});
     c = {.action = client::member_action::replace,
          .members = {{.name = m.name}},
          .promote = row.role == client::member_role::voter || row.promotes};

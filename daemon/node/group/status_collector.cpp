@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -24,8 +25,8 @@ void add_lag_of_groups(std::vector<client::status_row>& rows) {
 
 void explain_absence(client::status_row& row, const wire::absence& a) {
   row.refused = a.why != wire::absence::cause::silent;
-  row.error = row.refused ? "refused, because " + a.reason
-                          : "unreachable at " + row.address + (a.reason.empty() ? "" : ": " + a.reason);
+  row.error = row.refused ? std::format("refused, because {}", a.reason)
+                          : std::format("unreachable at {}{}", row.address, a.reason.empty() ? "" : ": " + a.reason);
   if (a.why == wire::absence::cause::split) row.split = a.reason;
 }
 
@@ -84,8 +85,7 @@ void status_collector::begin(coro::time_point now) {
     client::status_row row{
         .id = id, .name = m.name, .address = m.address, .witness = m.witness, .learner = learner, .error = {}};
     if (seams_.transport.connected(id)) {
-      row.error = "no answer within " + std::to_string(timeout.count() / 1000) + "." +
-                  std::to_string(timeout.count() % 1000 / 100) + " s";
+      row.error = std::format("no answer within {}.{} s", timeout.count() / 1000, timeout.count() % 1000 / 100);
       seams_.transport.send(id, wire::status_query{.id = c.id, .group = seams_.group});
       ++c.missing;
     } else {
@@ -121,7 +121,7 @@ void status_collector::answered(coro::time_point now, node_id from, std::uint64_
     row->error.clear();
     row->assessed.reset();
   } else {
-    row->error = "its answer cannot be read: " + answer.error().what();
+    row->error = std::format("its answer cannot be read: {}", answer.error().what());
   }
   row->id = from;
   if (--open_.missing == 0) finish(now);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <variant>
 
 namespace quorumd::node {
@@ -148,9 +149,10 @@ void core_driver::carry_out() {
   for (const hotstuff::fetch_request& f : r.fetches) answer(f);
   for (const hotstuff::refusal& no : r.refused) lanes_.refuse(no.from, no.why);
   for (const hotstuff::evidence& e : r.accused)
-    turn_.observer.ordering_trouble(name_of(e.member) +
-                                    " has voted for two blocks in one round. Its key is misused, or two daemons share "
-                                    "it. 'quorumd charter evidence' prints both votes. Approve a charter without it");
+    turn_.observer.ordering_trouble(
+        std::format("{} has voted for two blocks in one round. Its key is misused, or two daemons share it. 'quorumd "
+                    "charter evidence' prints both votes. Approve a charter without it",
+                    name_of(e.member)));
   // The core has dropped the batches of a removed member. If it is added again, its next batch must not follow them.
   if (!batches_.empty() && !core_->members().seat_of(self_)) batches_.skipped();
   if (batches_.is_displaced()) turn_.wake.set();

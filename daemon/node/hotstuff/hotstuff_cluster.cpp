@@ -47,9 +47,10 @@ std::string stuck_time(const ledger::book& book, std::uint64_t calendar_ms) {
   const auto is_earlier = [&](std::uint64_t ms) { return ms + ledger::setback_ms < book.time_ms(); };
   if (book.in_force()->level >= ledger::quota_level || !is_earlier(calendar_ms) || !is_earlier(book.time_by_clocks()))
     return {};
-  return "the cluster's time is ahead by " + std::to_string((book.time_ms() - calendar_ms) / 1000) +
-         " s, because clocks were wrong. Leases, sessions and the timetable wait for that long. Any new charter sets "
-         "the time back: a quorum approves the output of 'quorumd charter next'";
+  return std::format(
+      "the cluster's time is ahead by {} s, because clocks were wrong. Leases, sessions and the timetable wait for "
+      "that long. Any new charter sets the time back: a quorum approves the output of 'quorumd charter next'",
+      (book.time_ms() - calendar_ms) / 1000);
 }
 
 bool has_failing_disk(const client::status_row& row) {
@@ -120,14 +121,15 @@ void hotstuff_cluster::admit(const std::vector<wire::member>& also) {
 void hotstuff_cluster::follow_charter() {
   const ledger::charter& c = in_force();
   if (std::exchange(serial_, c.serial) != 0) {
-    turn_.observer.ordering_changed("charter " + std::to_string(c.serial) + " is in force");
+    turn_.observer.ordering_changed(std::format("charter {} is in force", c.serial));
     farewell_ = turn_.loop.now() + farewell_time;
   }
   roster_ = roster_of(members_of(c));
   admit(std::vector(admitted_));
   const bool is_removed = !is_named_in(c) && !is_named_in(driver_.trusted());
-  const std::string how = "charter " + std::to_string(c.serial) +
-                          " has removed this member. It serves no clients. Stop it once the others are in that charter";
+  const std::string how = std::format(
+      "charter {} has removed this member. It serves no clients. Stop it once the others are in that charter",
+      c.serial);
   const bool is_behind = driver_.is_outdated() || snapshots_.repair().is_active();
   turn_.admitted.set_removed(is_removed ? how : is_behind ? waits() : std::string());
   if (!is_removed) return;
@@ -156,8 +158,8 @@ void hotstuff_cluster::follow() {
   epoch_ = core->members().epoch;
   view_ = core->view();
   ++turn_.stages.metrics().leader_changes;
-  turn_.observer.ordering_changed("epoch " + std::to_string(epoch_.value()) + ", view " +
-                                  std::to_string(view_.value()) + ": " + driver_.name_of(core->leader()) + " leads");
+  turn_.observer.ordering_changed(
+      std::format("epoch {}, view {}: {} leads", epoch_.value(), view_.value(), driver_.name_of(core->leader())));
 }
 
 void hotstuff_cluster::maintain() {
@@ -206,9 +208,9 @@ void hotstuff_cluster::add_stalled_vote(client::status_row& row) const {
   if (driver_.journal_wait() < wait_limit(settings_) || !wal_.accepting_puts()) return;
   row.reported.push_back({.code = name_of(health::code::vote_stalled),
                           .member = row.name,
-                          .title = phrases::escaped_text(row.name) + " is not ready",
-                          .text = "Its vote has waited for its disk for " +
-                                  std::to_string(driver_.journal_wait() / std::chrono::seconds(1)) + " s.",
+                          .title = std::format("{} is not ready", phrases::escaped_text(row.name)),
+                          .text = std::format("Its vote has waited for its disk for {} s.",
+                                              driver_.journal_wait() / std::chrono::seconds(1)),
                           .advice = "Repair or relieve that disk."});
 }
 
@@ -291,10 +293,9 @@ std::string hotstuff_cluster::waits() const {
     if (in_force().find(id) != nullptr && !std::ranges::contains(pledged, id, &ledger::pledge::member))
       names.push_back(driver_.name_of(id));
   const std::string change = delay->of_charter ? "the approved charter" : "the timetable's next row";
-  if (names.empty()) return change + " waits for a quorum of its weights whose members reach each other";
-  return change + " waits for a quorum of its weights. These members " +
-         (driver_.book().takes_pledges() ? "are out of reach or cannot vote" : "are away") +
-         ", or their clocks are behind: " + joined(names);
+  if (names.empty()) return std::format("{} waits for a quorum of its weights whose members reach each other", change);
+  return std::format("{} waits for a quorum of its weights. These members {}, or their clocks are behind: {}", change,
+                     driver_.book().takes_pledges() ? "are out of reach or cannot vote" : "are away", joined(names));
 }
 
 /// A repair or a delayed charter matters more.
@@ -413,7 +414,8 @@ void hotstuff_cluster::ask_charter(const client::charter_request& r, const crede
   if (encoded.empty() && driver_.core() == nullptr)
     return done(
         {.error = request_errc::refused,
-         .text = "the charter in force is not known to this member, and its approval does not count yet: " + waits()});
+         .text = std::format(
+             "the charter in force is not known to this member, and its approval does not count yet: {}", waits())});
   if (encoded.empty() || (driver_.core() != nullptr && r.approves == charter_now().charter))
     return done({.reply = charter_now()});
   if (turn_.admitted.is_closed())

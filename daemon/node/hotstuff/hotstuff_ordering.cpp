@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <variant>
 #include <vector>
 
@@ -145,7 +146,7 @@ void hotstuff_ordering::wal_persisted(group_id group, raft::write_number up_to) 
 void hotstuff_ordering::wal_failed(const storage::error& e) {
   const bool corrupt = e.code == storage::error_code::corrupt;
   turn_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk,
-                    "the log cannot be written: " + e.message());
+                    std::format("the log cannot be written: {}", e.message()));
 }
 
 // --- output ---

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <format>
 #include <utility>
 #include <vector>
 
@@ -93,7 +94,8 @@ storage::result<void> hotstuff_recovery::check_charter(const storage::identity& 
   if (own == nullptr || own->key != charter_.own_key)
     return refuse("the charter does not have this directory's key. 'quorumd charter key' prints the lines for it");
   if (own->name != expected.node_name)
-    return refuse("the charter has this directory's key for " + own->name + ", and node.name is " + expected.node_name);
+    return refuse(
+        std::format("the charter has this directory's key for {}, and node.name is {}", own->name, expected.node_name));
   return {};
 }
 
@@ -210,7 +212,7 @@ storage::result<void> hotstuff_recovery::open_log(const storage::recovery_progre
 
 storage::error hotstuff_recovery::malformed(const entry& e) const {
   return {error_code::version, out_.directory->wal_directory(),
-          "this version cannot apply entry " + std::to_string(e.index().value()) + ": start the version that wrote it"};
+          std::format("this version cannot apply entry {}: start the version that wrote it", e.index().value())};
 }
 
 storage::result<void> hotstuff_recovery::read_group(group_id group, log_index after, const auto& take) const {
@@ -234,9 +236,9 @@ storage::result<void> hotstuff_recovery::check_log() {
     start.snapshot.reset();
     out_.state = {std::make_unique<kv::store>(options_.store), {}};
     start.lost.emplace();
-    seams_.observer.ordering_trouble(
-        "the snapshot in " + place().directory +
-        " is damaged or missing. This member keeps its key, and fetches one from the others. Check the disk");
+    seams_.observer.ordering_trouble(std::format("the snapshot in {} is damaged or missing. This member keeps its key, "
+                                                 "and fetches one from the others. Check the disk",
+                                                 place().directory));
   }
   if (out_.wal->damage().empty()) return {};
   auto read = read_group(chain_group, {}, [](const entry&) { return storage::result<void>(); });
@@ -244,9 +246,9 @@ storage::result<void> hotstuff_recovery::check_log() {
     for (const storage::error& d : out_.wal->damage()) seams_.observer.log_damaged(d.message());
   if (read || read.error().code != error_code::corrupt) return read;
   start.lost.emplace().has_damaged_log = true;
-  seams_.observer.ordering_trouble(
-      "a committed block in " + read.error().path +
-      " is damaged. This member keeps its key, and fetches the blocks from the others. Check the disk");
+  seams_.observer.ordering_trouble(std::format("a committed block in {} is damaged. This member keeps its key, and "
+                                               "fetches the blocks from the others. Check the disk",
+                                               read.error().path));
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
+#include <format>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -113,8 +114,7 @@ void hotstuff_snapshots::replaced(const kept_snapshot& s) {
   if (!newest_ || newest_->summary != s.summary) return;
   newest_ = s;
   scrub_.repaired();
-  turn_.observer.ordering_changed("the snapshot of block " + std::to_string(s.summary.height.value()) +
-                                  " is whole again");
+  turn_.observer.ordering_changed(std::format("the snapshot of block {} is whole again", s.summary.height.value()));
 }
 
 /// Each new charter comes with a snapshot. After a failure, the next snapshot or start tries again.

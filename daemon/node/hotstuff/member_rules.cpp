@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <string>
 #include <utility>
 #include <variant>
@@ -126,8 +127,9 @@ std::optional<command_rules::refusal> member_rules::check_quota(const kv::comman
   if (!exceeds(quota_bytes)) return std::nullopt;
   if (!may_grow(c) && !(exceeds(quota_bytes + marks_above_quota) && any_put(c, [](const kv::put&) { return true; })))
     return std::nullopt;
-  return refusal{request_errc::no_space, "the store has reached the charter's quota of " + std::to_string(quota_bytes) +
-                                             " bytes. Delete keys, or approve a charter with a larger quota"};
+  return refusal{request_errc::no_space, std::format("the store has reached the charter's quota of {} bytes. Delete "
+                                                     "keys, or approve a charter with a larger quota",
+                                                     quota_bytes)};
 }
 
 std::optional<command_rules::refusal> member_rules::check_own_quota(const kv::command& c) const {
@@ -137,9 +139,9 @@ std::optional<command_rules::refusal> member_rules::check_own_quota(const kv::co
   if (growth == 0 || used + growth <= member_->quota_bytes) return std::nullopt;
   if (!may_grow(c) && used + growth - member_->quota_bytes <= marks_above_own_quota) return std::nullopt;
   return refusal{request_errc::no_space,
-                 member_->name + " uses " + std::to_string(used) + " bytes of its quota of " +
-                     std::to_string(member_->quota_bytes) + ", and the request needs " + std::to_string(growth) +
-                     " more. Delete keys that it has written, or approve a charter with a larger quota"};
+                 std::format("{} uses {} bytes of its quota of {}, and the request needs {} more. Delete keys that it "
+                             "has written, or approve a charter with a larger quota",
+                             member_->name, used, member_->quota_bytes, growth)};
 }
 
 std::optional<command_rules::ruling> member_rules::before(log_index at, kv::logged_command& c, bool awaited) {
@@ -156,8 +158,9 @@ std::optional<command_rules::ruling> member_rules::before(log_index at, kv::logg
     if (repeats_) return std::nullopt;
   }
   if (!ledger::may_write(*member_, c.what))
-    return refusal{request_errc::denied, "permission denied: the charter does not let " + member_->name +
-                                             " write these keys. 'quorumd charter show' lists its prefixes"};
+    return refusal{request_errc::denied, std::format("permission denied: the charter does not let {} write these keys. "
+                                                     "'quorumd charter show' lists its prefixes",
+                                                     member_->name)};
   const std::optional<kv::errc> why = objection_to(c.what);
   if (why == kv::errc::permission_denied) return foreign_lease();
   if (why) return kv::result<kv::reply>(kv::error(*why));

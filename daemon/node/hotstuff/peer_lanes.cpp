@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -77,7 +78,7 @@ void peer_lanes::refuse(node_id id, const std::string& why) {
   if (!l.up) return;
   l.reset(false);
   ++l.refused;
-  streams_.refuse(id, "it has sent what no correct member sends: " + why);
+  streams_.refuse(id, std::format("it has sent what no correct member sends: {}", why));
 }
 
 std::vector<node_id> peer_lanes::connected() const {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <format>
 #include <string>
 #include <utility>
 
@@ -106,8 +107,8 @@ coro::task<void> snapshot_pull::run(attempt a) {
     failures_ = 0;
   } else {
     ++failures_;
-    turn_.observer.ordering_trouble("the snapshot of another member is useless, so the next member is asked: " +
-                                    got.error().message());
+    turn_.observer.ordering_trouble(std::format(
+        "the snapshot of another member is useless, so the next member is asked: {}", got.error().message()));
     co_await turn_.loop.timers().sleep_for(timeout_ / 4);
   }
   busy_ = false;

@@ -3,6 +3,7 @@
 #include "consensus/storage/snapshot_file.hpp"
 
 #include <chrono>
+#include <format>
 #include <memory>
 #include <utility>
 
@@ -39,7 +40,8 @@ coro::task<void> snapshot_scrub::run(hotstuff::block_height newest) {
   checked_at_ = turn_.loop.now();
   if (more) co_return;
   damaged_ = newest;
-  turn_.observer.snapshot_failed(more.error().message() + ". This member fetches the file again. Check the disk");
+  turn_.observer.snapshot_failed(
+      std::format("{}. This member fetches the file again. Check the disk", more.error().message()));
 }
 
 } // namespace quorumd::node

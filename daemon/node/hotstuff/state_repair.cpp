@@ -3,6 +3,7 @@
 #include "consensus/hotstuff/codec.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -139,8 +140,8 @@ std::optional<hotstuff::committee> state_repair::commit(const hotstuff::block& b
 }
 
 void state_repair::finish() {
-  turn_.observer.ordering_changed("this member has repaired its state up to block " +
-                                  std::to_string(book_->height().value()));
+  turn_.observer.ordering_changed(
+      std::format("this member has repaired its state up to block {}", book_->height().value()));
   lost_.reset();
   driver_.start_from(*std::exchange(book_, std::nullopt));
   if (hotstuff::core* const core = driver_.core())

@@ -4,6 +4,7 @@
 #include "daemon/node/hotstuff/chain_log.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -37,7 +38,7 @@ coro::task<void> state_saver::remove(log_index last) {
   };
   const auto removed = co_await folder_.on_worker(std::move(job));
   busy_ = false;
-  if (!removed) turn_.observer.snapshot_failed("an old snapshot stays: " + removed.error().message());
+  if (!removed) turn_.observer.snapshot_failed(std::format("an old snapshot stays: {}", removed.error().message()));
 }
 
 bool state_saver::hurries() const {

@@ -8,6 +8,7 @@
 #include "daemon/node/hotstuff/replayer.hpp"
 
 #include <algorithm>
+#include <format>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -34,11 +35,11 @@ class survivor_reader {
     if (!done) return done.error();
     if (const log_index last = log->last(chain_group); last.value() > book().height().value()) {
       if (!book().height()) return without_state();
-      out_.damage.push_back("the log reaches block " + std::to_string(last.value()) + ", but block " +
-                            std::to_string(book().height().next().value()) + " is damaged or missing");
+      out_.damage.push_back(std::format("the log reaches block {}, but block {} is damaged or missing", last.value(),
+                                        book().height().next().value()));
     }
     if (const auto goal = read_repair_height(files_, tools_, data_dir_); goal > book().height())
-      out_.damage.push_back("the member has not finished its repair up to block " + std::to_string(goal.value()));
+      out_.damage.push_back(std::format("the member has not finished its repair up to block {}", goal.value()));
     if (const auto marker = storage::read_corruption_marker(files_, data_dir_); marker && !marker->empty())
       out_.damage.emplace_back("the member's state differed from that of the others when it last ran");
     out_.member = whose.node_name;

@@ -173,7 +173,7 @@ void keyspace_set::report_standbys() {
   standbys_sought_at_ = all.empty() ? queues_.applied() : log_index();
   std::ranges::stable_sort(all, {}, &health::condition::how);
   all.resize(std::min(all.size(), reported_max));
-  conditions().post("standbys " + std::to_string(group_.value()), std::move(all));
+  conditions().post(std::format("standbys {}", group_.value()), std::move(all));
 }
 
 void keyspace_set::maintain() {

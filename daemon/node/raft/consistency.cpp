@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -30,12 +31,11 @@ std::string consistency::describe(const client::verification& v, const std::stri
   std::vector<std::string> others = v.same;
   if (others.empty()) others = v.differ;
   std::erase(others, who);
-  std::string text = "its state differs from that of " + joined(others) + " at index " + std::to_string(v.at.value());
+  std::string text = std::format("its state differs from that of {} at index {}", joined(others), v.at.value());
   const client::state_mark equal = v.equal.index ? v.equal : equal_;
   const revision from = std::min(equal.revision.next(), v.unequal.revision);
   if (v.unequal.revision)
-    text += ", first between revisions " + std::to_string(from.value()) + " and " +
-            std::to_string(v.unequal.revision.value());
+    text += std::format(", first between revisions {} and {}", from.value(), v.unequal.revision.value());
   if (v.same.empty()) text += ", and no majority of the members agrees on which is right";
   return text;
 }

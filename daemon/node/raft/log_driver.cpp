@@ -1,6 +1,7 @@
 #include "daemon/node/raft/log_driver.hpp"
 
 #include <algorithm>
+#include <format>
 #include <iterator>
 #include <utility>
 #include <variant>
@@ -167,7 +168,7 @@ void log_driver::failed(const storage::error& e) {
   if (e.code == storage::error_code::corrupt)
     turn_.fatal.fatal(coro::fatal_cause::corruption, e.message());
   else
-    turn_.fatal.fatal(coro::fatal_cause::disk, "the log cannot be written: " + e.message());
+    turn_.fatal.fatal(coro::fatal_cause::disk, std::format("the log cannot be written: {}", e.message()));
 }
 
 } // namespace quorumd::node

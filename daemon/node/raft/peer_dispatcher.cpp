@@ -1,6 +1,7 @@
 #include "daemon/node/raft/peer_dispatcher.hpp"
 
 #include <chrono>
+#include <format>
 #include <optional>
 #include <variant>
 
@@ -69,9 +70,10 @@ void peer_dispatcher::check_refusal(node_id from, const raft::append_response& r
   const std::optional<raft::peer_progress> p = cluster_.tracker().progress_of(from);
   if (!p || refusal.term != core_.hard().term || refusal.rejected > p->match) return;
   core_.replaced(from);
-  turn_.observer.ordering_trouble(cluster_.listed().name_of(from) +
-                                  " has lost log entries that it had acknowledged, and gets them again. "
-                                  "Check its disk, and whether its data directory was replaced by an older copy");
+  turn_.observer.ordering_trouble(
+      std::format("{} has lost log entries that it had acknowledged, and gets them again. Check its disk, and whether "
+                  "its data directory was replaced by an older copy",
+                  cluster_.listed().name_of(from)));
 }
 
 void peer_dispatcher::receive(node_id from, wire::raft_message m) {

@@ -146,7 +146,7 @@ bool applier::begin(const entry& e) {
   case entry_kind::signer:
     break;
   }
-  return stop_at(e, "it is of the unknown kind " + std::to_string(static_cast<unsigned>(e.kind())));
+  return stop_at(e, std::format("it is of the unknown kind {}", static_cast<unsigned>(e.kind())));
 }
 
 bool applier::begin_command(const entry& e) {

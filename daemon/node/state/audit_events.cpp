@@ -1,5 +1,6 @@
 #include "daemon/node/state/audit_events.hpp"
 
+#include <format>
 #include <initializer_list>
 #include <optional>
 #include <string_view>
@@ -19,7 +20,7 @@ audit_record act(const char* action, std::initializer_list<std::string_view> obj
 }
 
 std::string setting_word(const char* name, std::optional<std::uint64_t> value, const char* unit = "") {
-  return value ? std::string(name) + "=" + std::to_string(*value) + unit : std::string();
+  return value ? std::format("{}={}{}", name, *value, unit) : std::string();
 }
 
 /// Actions have the names of the command line.
@@ -144,7 +145,7 @@ audit_record audit_of(const kv::any_request& what) {
 }
 
 audit_record audit_of(const client::member_change& c) {
-  audit_record r{.action = std::string("member ") + client::name_of(c.action)};
+  audit_record r{.action = std::format("member {}", client::name_of(c.action))};
   for (const client::member_spec& m : c.members) {
     add_word(r.object, m.address.empty() ? m.name : m.name + "=" + m.address);
     if (!m.timetable.empty()) add_word(r.object, "(" + m.timetable + ")");

@@ -5,6 +5,7 @@
 #include "wire/peer_message.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::node {
 
@@ -107,15 +108,14 @@ std::string memory_budget::objection() const {
   if (!is_full()) return {};
   const std::lock_guard lock(mutex_);
   if (free_bytes_without_history() != 0)
-    return (has_exhausted_peer_ ? short_peer_ : own_name_) +
-           " has nearly reached its memory limit, although the data fits. Reduce its load, or raise that limit. "
-           "If it has no load, run `quorumd snapshot save` there and restart it";
+    return std::format("{} has nearly reached its memory limit, although the data fits. Reduce its load, or raise that "
+                       "limit. If it has no load, run `quorumd snapshot save` there and restart it",
+                       has_exhausted_peer_ ? short_peer_ : own_name_);
   const std::uint64_t limit = least_limit_;
-  return "the cluster's data has reached the " + std::to_string(capacity_of(limit) >> 20) + " MiB that " +
-         smallest_member_ + " can hold within its memory limit of " + std::to_string(limit >> 20) +
-         " MiB; delete keys, or raise that limit. Users, roles and keyspaces count too. Under HotStuff, deleted keys "
-         "stay up to the charter's "
-         "history_bytes_max";
+  return std::format("the cluster's data has reached the {} MiB that {} can hold within its memory limit of {} MiB; "
+                     "delete keys, or raise that limit. Users, roles and keyspaces count too. Under HotStuff, deleted "
+                     "keys stay up to the charter's history_bytes_max",
+                     capacity_of(limit) >> 20, smallest_member_, limit >> 20);
 }
 
 } // namespace quorumd::node

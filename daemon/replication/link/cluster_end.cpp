@@ -5,6 +5,7 @@
 #include <absl/strings/str_replace.h>
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::link {
 namespace {
@@ -58,16 +59,17 @@ coro::task<client::call_result> cluster_end::call(client::client_body body, coro
 void cluster_end::expect_answer(const client::call_result& r) {
   if (!r && !r.error().is_refusal()) {
     client_.hang_up(); // the connection may be dead, or full of an answer that nobody waits for
-    throw trouble{name_ + " does not answer: " + absl::StrReplaceAll(r.error().message(), {{"--cacert", "link.ca"}}),
+    throw trouble{std::format("{} does not answer: {}", name_,
+                              absl::StrReplaceAll(r.error().message(), {{"--cacert", "link.ca"}})),
                   false, this};
   }
   if (server().boot) return;
   client_.hang_up();
-  throw trouble{name_ + " runs a version that knows no links: upgrade it"};
+  throw trouble{std::format("{} runs a version that knows no links: upgrade it", name_)};
 }
 
 trouble cluster_end::refusal(const std::string& doing, const client::call_error& e) const {
-  return {name_ + " refuses to " + doing + ": " + e.message() + advice_for(e)};
+  return {std::format("{} refuses to {}: {}{}", name_, doing, e.message(), advice_for(e))};
 }
 
 coro::task<client::client_answer> cluster_end::ask(client::client_body body, std::string doing) {
@@ -118,7 +120,7 @@ coro::task<bool> cluster_end::notify(client::client_body body) {
 
 coro::task<page> cluster_end::get(std::string key) {
   client::client_body body = client::range_read{.request = {.key = key, .range_end = {}}};
-  client::client_answer answer = co_await ask(std::move(body), "read " + key);
+  client::client_answer answer = co_await ask(std::move(body), std::format("read {}", key));
   if (expect<kv::range_reply>(answer.reply.body).kvs.size() > 1) throw nonsense("several values of one key");
   co_return page{std::move(answer)};
 }
@@ -127,15 +129,15 @@ coro::task<std::optional<page>> cluster_end::read(client::range_read r, std::str
   r.request.skip_count = true;
   client::call_result answer = co_await move(r);
   if (!answer && answer.error().store().code() == kv::errc::compacted) co_return std::nullopt;
-  if (!answer) throw refusal("read " + prefix, answer.error());
+  if (!answer) throw refusal(std::format("read {}", prefix), answer.error());
   const auto& found = expect<kv::range_reply>(answer->reply.body);
   const auto is_outside = [&](const kv::key_value_view& one) {
     return one.key < r.request.key || !kv::below(one.key, r.request.range_end) || !one.key.starts_with(prefix);
   };
-  if (std::ranges::any_of(found.kvs, is_outside)) throw nonsense("a key outside " + prefix);
+  if (std::ranges::any_of(found.kvs, is_outside)) throw nonsense(std::format("a key outside {}", prefix));
   const auto descends = [](const auto& a, const auto& b) { return a.key >= b.key; };
   if (std::ranges::adjacent_find(found.kvs, descends) != found.kvs.end() || (found.more && found.kvs.empty()))
-    throw nonsense("a page of " + prefix + " that is out of order");
+    throw nonsense(std::format("a page of {} that is out of order", prefix));
   co_return page{std::move(*answer)};
 }
 

@@ -4,6 +4,7 @@
 #include "daemon/replication/link/options.hpp"
 #include "daemon/replication/link/pace.hpp"
 
+#include <format>
 #include <optional>
 #include <string>
 #include <utility>
@@ -62,7 +63,7 @@ class cluster_end {
 
   [[nodiscard]] trouble refusal(const std::string& doing, const client::call_error& e) const;
   /// The answer makes no sense.
-  [[nodiscard]] trouble nonsense(const std::string& what) const { return {name_ + " sent " + what}; }
+  [[nodiscard]] trouble nonsense(const std::string& what) const { return {std::format("{} sent {}", name_, what)}; }
   /// The alternative that the request asks for.
   template <class Body, class Bodies>
   [[nodiscard]] const Body& expect(const Bodies& answer) const {

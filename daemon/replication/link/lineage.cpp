@@ -3,6 +3,7 @@
 #include "daemon/marks/copy_report.hpp"
 
 #include <algorithm>
+#include <format>
 #include <functional>
 #include <set>
 #include <utility>
@@ -89,18 +90,20 @@ bool lineage::is_accepted(const mark& m, const source::sighting& seen) const {
 
 coro::task<void> lineage::rebase(mark m, source::sighting seen) {
   if (!may_succeed(m, seen))
-    throw trouble{"the copy of " + keys_.prefix + " is from the cluster " + m.home +
-                  ". Its source was wiped or restored under another name, or two clusters claim the prefix. The copy "
-                  "is kept. To replace it, run 'quorumd link reset' in the copy's cluster"};
+    throw trouble{std::format(
+        "the copy of {} is from the cluster {}. Its source was wiped or restored under another name, or two clusters "
+        "claim the prefix. The copy is kept. To replace it, run 'quorumd link reset' in the copy's cluster",
+        keys_.prefix, m.home)};
   const kv::history_point equal = co_await find_equal(m, seen);
   if (!equal.at && !is_accepted(m, seen)) {
     ++failed_searches_;
     const bool would_ripen = is_postdated() && accepted_.unix_ms > m.accepted_ms;
     if (would_ripen) m.accepted_ms = accepted_.unix_ms; // it must not count when its time comes
     if (m.home_id == seen.id || would_ripen) co_await give_up(m);
-    throw trouble{"the source of " + keys_.prefix +
-                  " was wiped or restored and has lost writes, or two clusters claim the prefix. The copy is kept. To "
-                  "replace it, run 'quorumd link accept' at the source, or 'quorumd link reset' in the copy's cluster"};
+    throw trouble{std::format(
+        "the source of {} was wiped or restored and has lost writes, or two clusters claim the prefix. The copy is "
+        "kept. To replace it, run 'quorumd link accept' at the source, or 'quorumd link reset' in the copy's cluster",
+        keys_.prefix)};
   }
   needs_proof_ = needs_proof_ && equal.at;
   m.home_id = equal.at ? seen.id : "";

@@ -1,6 +1,7 @@
 #include "daemon/replication/link/mode_rule.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::link {
@@ -37,7 +38,7 @@ void mode_rule::checked(coro::time_point now, coro::duration slowest, standing c
   }
   if (slowest > answer_in_time) {
     const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(slowest).count();
-    return worsen(now, link_mode::strained, "an answer took " + std::to_string(ms) + " ms");
+    return worsen(now, link_mode::strained, std::format("an answer took {} ms", ms));
   }
   if (mode_ == link_mode::good) {
     if (copy == standing::behind) worsen(now, link_mode::strained, "the keys change faster than the copy follows");

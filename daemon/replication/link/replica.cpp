@@ -3,6 +3,7 @@
 #include "consensus/types/invariant.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::link {
@@ -37,16 +38,17 @@ coro::task<void> replica::load() {
   const page found = co_await target_.get(mark_key_);
   take_mark(found.keys());
   if (text_ && !mark_)
-    throw trouble{target_.name() + " has a checkpoint of " + keys_.prefix +
-                  " that cannot be read. Run 'quorumd link reset' there"};
+    throw trouble{std::format("{} has a checkpoint of {} that cannot be read. Run 'quorumd link reset' there",
+                              target_.name(), keys_.prefix)};
   if (text_) co_return;
   client::client_body body = client::range_read{
       .request = {.key = keys_.prefix, .range_end = keys_.end, .revision = found.keys().revision, .count_only = true}};
-  const client::client_answer counted = co_await target_.ask(std::move(body), "read " + keys_.prefix);
+  const client::client_answer counted = co_await target_.ask(std::move(body), std::format("read {}", keys_.prefix));
   if (target_.expect<kv::range_reply>(counted.reply.body).count != 0)
-    throw trouble{target_.name() + " has keys of its own under " + keys_.prefix +
-                  ". To replace them by a copy, run 'quorumd link reset --force' there. If they are the copy of "
-                  "another prefix, run 'quorumd link release' first"};
+    throw trouble{
+        std::format("{} has keys of its own under {}. To replace them by a copy, run 'quorumd link reset --force' "
+                    "there. If they are the copy of another prefix, run 'quorumd link release' first",
+                    target_.name(), keys_.prefix)};
 }
 
 void replica::set_home(std::string name, std::string id, kv::timeline_id timeline, std::uint64_t accepted_ms) {
@@ -107,7 +109,7 @@ void replica::learn_limits(const client::call_error& e, const replication::delta
   const kv::errc said = e.store().code();
   const bool too_many = said == kv::errc::too_many_operations;
   const bool too_large = said == kv::errc::request_too_large || e.code() == wire::request_errc::too_large;
-  trouble refused = target_.refusal("write " + keys_.prefix, e);
+  trouble refused = target_.refusal(std::format("write {}", keys_.prefix), e);
   refused.is_of_write = true;
   if (too_large) refused.what += ". Raise limits.request_bytes_max there: a value needs 8 KiB more than at its source";
   if ((!too_many && !too_large) || !limits_.lower(too_many ? operations : bytes, changes.size(), changes.bytes()))

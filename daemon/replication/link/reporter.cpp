@@ -1,13 +1,14 @@
 #include "daemon/replication/link/reporter.hpp"
 
 #include <algorithm>
+#include <format>
 #include <tuple>
 #include <utility>
 
 namespace quorumd::link {
 
 void reporter::failed(const std::string& prefix, const std::string& why, coro::time_point now) {
-  error_ = prefix + ": " + why;
+  error_ = std::format("{}: {}", prefix, why);
   failed_at_ = now;
 }
 
@@ -29,7 +30,7 @@ std::optional<client::site_row> reporter::due(std::span<const client::link_row> 
                         .reports_every = std::clamp(milliseconds(60'000), o.line.check_every, 12 * o.line.check_every),
                         .is_stopped = worst.is_stopped};
   if (worst.mode == client::link_mode::cut_off)
-    site.error = worst.prefix + ": " + worst.note;
+    site.error = std::format("{}: {}", worst.prefix, worst.note);
   else if (!error_.empty())
     site.error_age = std::chrono::floor<milliseconds>(now - failed_at_);
   milliseconds oldest(0);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 namespace quorumd::link {
 namespace {
@@ -34,7 +35,7 @@ coro::task<source::sighting> source::probe(kv::history_point asked) {
                                                             .min_mod_revision = far_future,
                                                             .kind = kv::range_kind::changes,
                                                             .trace = asked}};
-  const client::client_answer probed = co_await home_.ask(std::move(body), "read " + keys_.prefix);
+  const client::client_answer probed = co_await home_.ask(std::move(body), std::format("read {}", keys_.prefix));
   const auto& found = home_.expect<kv::range_reply>(probed.reply.body);
   if (!is_possible(found.revision)) throw home_.nonsense("an impossible revision");
   co_return sighting{found.revision, plain_name(home_.server().cluster_name), home_.connection(), ancestry_in(found)};
@@ -57,7 +58,7 @@ coro::task<acceptance> source::accepted() {
   expect_known();
   // A site that an earlier version has admitted gets the right with the first acceptance.
   if (!answer && answer.error().store().code() == kv::errc::permission_denied) co_return acceptance();
-  if (!answer) throw home_.refusal("read " + std::string(acceptance_keys), answer.error());
+  if (!answer) throw home_.refusal(std::format("read {}", acceptance_keys), answer.error());
   const auto& found = home_.expect<kv::range_reply>(answer->reply.body);
   expect_timeline(ancestry_in(found).present);
   co_return acceptance::newest_of(found, keys_.prefix);
@@ -85,7 +86,7 @@ coro::task<source::sighting> source::look(kv::history_point asked) {
   } else {
     const std::string drawn = hex64(entropy_.next());
     client::client_body naming = kv::command(name_home(drawn));
-    co_await home_.ask(std::move(naming), "write " + std::string(id_key));
+    co_await home_.ask(std::move(naming), std::format("write {}", id_key));
     throw start_over{};
   }
   seen.is_new = std::exchange(met_new_, false);
@@ -114,12 +115,12 @@ coro::task<std::optional<client::client_answer>> source::watch(revision after, s
   client::call_result answer = co_await home_.wait_for(std::move(body), wait);
   expect_known();
   if (!answer && answer.error().store().code() == kv::errc::compacted) co_return std::nullopt;
-  if (!answer) throw home_.refusal("watch " + keys_.prefix, answer.error());
+  if (!answer) throw home_.refusal(std::format("watch {}", keys_.prefix), answer.error());
   const auto& news = home_.expect<client::watch_reply>(answer->reply.body);
   expect_timeline(news.timeline);
   kv::change_place at = start;
   for (const kv::event& e : news.events) {
-    if (!e.kv.key.starts_with(keys_.prefix)) throw home_.nonsense("a key outside " + keys_.prefix);
+    if (!e.kv.key.starts_with(keys_.prefix)) throw home_.nonsense(std::format("a key outside {}", keys_.prefix));
     const kv::change_place own{e.kv.mod_revision};
     if (own < std::exchange(at, own) || own >= news.next) throw home_.nonsense("changes that are out of order");
   }

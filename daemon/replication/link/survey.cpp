@@ -3,6 +3,7 @@
 #include "daemon/marks/mark.hpp"
 
 #include <algorithm>
+#include <format>
 #include <optional>
 
 namespace quorumd::link {
@@ -53,8 +54,8 @@ const survey::member* survey::runner_of(const direction& d) const {
 std::string survey::leaders_trouble(const direction& d) const {
   if (others.empty() || !others.front().leads || runner_of(d) == others.data()) return {};
   const client::link_row* const row = others.front().row_of(d);
-  return own_name + " runs the link in place of the leader " + others.front().name + ": " +
-         (row == nullptr || row->note.empty() ? "its configuration lacks the prefix" : row->note);
+  return std::format("{} runs the link in place of the leader {}: {}", own_name, others.front().name,
+                     row == nullptr || row->note.empty() ? "its configuration lacks the prefix" : row->note);
 }
 
 } // namespace quorumd::link

@@ -1,5 +1,7 @@
 #include "daemon/replication/mirror/change_feed.hpp"
 
+#include <format>
+
 namespace quorumd::mirror {
 
 change_feed::change_feed(key_span& source, std::int64_t after)
@@ -22,7 +24,8 @@ bool change_feed::next(pb::WatchResponse& r, coro::duration timeout) {
       throw start_over{.lacks_history = is_too_large(*end), .must_verify = true, .is_too_large = is_too_large(*end)};
     return false;
   }
-  if (!r.ParseFromString(*message)) throw failure(source_.cluster().name() + ": its events are not etcd's");
+  if (!r.ParseFromString(*message))
+    throw failure(std::format("{}: its events are not etcd's", source_.cluster().name()));
   if (r.cancel_reason().contains("permission denied")) (void)source_.count(0); // fails unless the token was old
   if (r.canceled()) throw start_over{.lacks_history = r.compact_revision() != 0};
   if (r.events().empty()) return true;

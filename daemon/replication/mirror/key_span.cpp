@@ -4,6 +4,7 @@
 #include "daemon/kv/version.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::mirror {
 
@@ -22,7 +23,7 @@ key_span::key_span(const side& s)
 
 std::uint64_t key_span::identity() {
   if (cluster_.cluster() == 0) revision();
-  return kv::hash_of_text(std::to_string(cluster_.cluster()) + " " + prefix_);
+  return kv::hash_of_text(std::format("{} {}", cluster_.cluster(), prefix_));
 }
 
 std::int64_t key_span::revision(std::int64_t readable) {

@@ -60,7 +60,7 @@ std::vector<std::int64_t> lease_copy::listed() {
   pb::LeaseLeasesResponse list;
   const grpc_status s = source_.cluster().attempt("Lease/LeaseLeases", pb::LeaseLeasesRequest(), list);
   if (is_denied(s) || is_too_long(s)) {
-    from_.tell("the source does not list its leases (" + s.text + "), so leases without keys are not copied");
+    from_.tell(std::format("the source does not list its leases ({}), so leases without keys are not copied", s.text));
     can_list_ = false;
     return {};
   }
@@ -122,7 +122,7 @@ void lease_copy::refuse_strangers(const lease_times& leases, bool is_shared) {
   if (there.empty()) return;
   for (const auto& [id, ttl_s] : there)
     if (ttl_s != leases.at(id) && (ttl_s < leases.at(id) || ttl_s != least_time_there()))
-      refuse(id, "it lasts " + std::to_string(ttl_s) + " s instead of " + std::to_string(leases.at(id)) + " s");
+      refuse(id, std::format("it lasts {} s instead of {} s", ttl_s, leases.at(id)));
 
   is_shared = is_shared || came_from_target();
   const std::vector<std::int64_t> ids = ids_of(there);
@@ -138,7 +138,7 @@ void lease_copy::refuse_strangers(const lease_times& leases, bool is_shared) {
     const std::set<std::string_view> own(source_keys.begin(), source_keys.end());
     bool is_same = is_shared || lease.grantedttl() <= 0 || (in_source[n].status.code == grpc_code::ok && own.empty());
     for (const std::string& key : lease.keys()) {
-      if (!target_.has(key) && !own.contains(key)) refuse(ids[n], "it has the key " + key);
+      if (!target_.has(key) && !own.contains(key)) refuse(ids[n], std::format("it has the key {}", key));
       is_same = true;
     }
     if (!is_same) refuse(ids[n], "no mirror granted it");

@@ -8,6 +8,7 @@
 #include "daemon/replication/mirror/verification.hpp"
 
 #include <algorithm>
+#include <format>
 #include <set>
 #include <span>
 
@@ -110,7 +111,8 @@ class mirroring {
       for (;; copy_.load())
         if (const auto ended = try_to_end()) return *ended;
     } catch (const objection& o) {
-      throw failure(o.why + ". --overwrite makes the target's keys equal to the source's, and deletes the others");
+      throw failure(
+          std::format("{}. --overwrite makes the target's keys equal to the source's, and deletes the others", o.why));
     }
   }
 
@@ -213,8 +215,9 @@ class mirroring {
     const bool is_changed = copy_.keys().count(0) != m.keys || copy_.keys().has_newer(copy_.marked_at(), 0);
     s.is_equal = !is_changed && is_still_equal(source_, copy_);
     if (*s.is_equal || copy_.has_moved()) return s;
-    throw objection{"the target has taken over at revision " + std::to_string(m.revision) + " of the source, and " +
-                    (is_changed ? "clients have changed the target since then" : "the two sides differ now")};
+    throw objection{
+        std::format("the target has taken over at revision {} of the source, and {}", m.revision,
+                    is_changed ? "clients have changed the target since then" : "the two sides differ now")};
   }
 
   /// Asks the source for its revision, and remembers when.
@@ -252,7 +255,7 @@ class mirroring {
     const std::uint64_t began = unix_ms(plan_.from);
     const std::int64_t revision = revision_to_copy();
     verified_ = source_.cluster().interruptions(); // the copy is verified, empty, or may be overwritten
-    plan_.from.tell("comparing all keys with revision " + std::to_string(revision) + " of the source");
+    plan_.from.tell(std::format("comparing all keys with revision {} of the source", revision));
     copy_.aim_at({.revision = revision, .timeline = history_.timeline(), .unix_ms = began});
     std::uint64_t differences = 0;
     // The target's pages are current ones. This mirror writes only keys that the walk has passed.
@@ -269,7 +272,7 @@ class mirroring {
     }
     engine_.resynced({}, revision_of(revision));
     commit();
-    plan_.from.tell("the copy is whole after " + std::to_string(differences) + " changes");
+    plan_.from.tell(std::format("the copy is whole after {} changes", differences));
   }
 
   /// Waits for the watch, and looks at both sides if it is quiet. Has a result if this mirror has switched.
@@ -358,8 +361,8 @@ class mirroring {
     if (copy_.fits(small.size(), small.bytes()) && add_as_ranges(small, erased, source_, revision, copy_))
       large = std::move(small);
     else
-      plan_.from.tell("revision " + std::to_string(revision) +
-                      " is too large for one transaction of the target, and goes in parts");
+      plan_.from.tell(
+          std::format("revision {} is too large for one transaction of the target, and goes in parts", revision));
   }
 
   const plan& plan_;
@@ -394,8 +397,7 @@ standing status(const plan& p) {
     throw failure("the target has no copy of these keys. Use the same options as for the mirror");
   standing s{.mark = *copy.mark(), .source_revision = source.revision()};
   if (s.source_revision < s.mark.latest())
-    throw failure(std::string(gone_back) + ": it has " + std::to_string(s.source_revision) + ", and the copy has " +
-                  std::to_string(s.mark.latest()));
+    throw failure(std::format("{}: it has {}, and the copy has {}", gone_back, s.source_revision, s.mark.latest()));
   if (s.mark.has_ended() && s.source_revision == s.mark.revision) s.is_equal = is_still_equal(source, copy);
   if (s.source_revision != s.mark.revision)
     s.lag_seconds = static_cast<double>(std::max(unix_ms(p.from), s.mark.unix_ms) - s.mark.unix_ms) / 1000;

@@ -3,6 +3,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include <algorithm>
+#include <format>
 #include <numeric>
 #include <utility>
 
@@ -159,7 +160,7 @@ std::vector<grpc_reply> remote::insist(const char* method, const std::vector<std
     std::erase_if(open, [&](std::size_t n) { return !may_pass(replies[n].status); });
     if (!open.empty() || connected.code != grpc_code::ok || line_->is_broken()) line_.reset();
     if (open.empty()) {
-      if (failed != 0 && cluster_ != 0 && line_) side_.tell(name() + " answers");
+      if (failed != 0 && cluster_ != 0 && line_) side_.tell(std::format("{} answers", name()));
       break;
     }
     const grpc_status& s = replies[open.front()].status;
@@ -173,7 +174,7 @@ std::vector<grpc_reply> remote::insist(const char* method, const std::vector<std
     }
     if (gives_up) break;
     if (cluster_ != 0 && !side_.gives_up && told.size() < reasons_told_max && told.insert(s.text).second)
-      side_.tell(name() + ": " + s.text + ". Trying until an endpoint answers");
+      side_.tell(std::format("{}: {}. Trying until an endpoint answers", name(), s.text));
     side_.thread.sleep(std::chrono::milliseconds(std::min<std::size_t>(20 * failed, 500)));
     if (before_repetition_) before_repetition_();
   }
@@ -183,7 +184,7 @@ std::vector<grpc_reply> remote::insist(const char* method, const std::vector<std
 void remote::check(const grpc_status& s, const pb::ResponseHeader& h) {
   if (mentions(s, "has been compacted")) throw start_over{.lacks_history = true};
   if (mentions(s, "future revision")) throw start_over{.must_verify = true}; // the cluster was restored
-  if (s.code != grpc_code::ok) throw failure(name() + ": " + s.text);
+  if (s.code != grpc_code::ok) throw failure(std::format("{}: {}", name(), s.text));
   if (cluster_ == 0) cluster_ = h.cluster_id();
   if (h.cluster_id() != cluster_) throw failure(name() + belongs_to_another);
   shown_ = {std::max(shown_.revision, h.revision()), std::max(shown_.term, h.raft_term()), side_.loop.now()};

@@ -3,6 +3,7 @@
 #include "coro/entropy.hpp"
 
 #include <algorithm>
+#include <format>
 #include <variant>
 #include <vector>
 
@@ -152,8 +153,9 @@ void replica::check(const grpc_status& s, const pb::ResponseHeader& h, std::size
   if (!too_many && !is_too_large(s)) return keys_.cluster().check(s, h);
   using excess = replication::delta_limits::excess;
   if (!limits_.lower(too_many ? excess::operations : excess::bytes, changes, bytes))
-    throw failure(keys_.cluster().name() + ": " + s.text + ", with one change of " + std::to_string(bytes) +
-                  " bytes. Raise the target's limit (--max-request-bytes, limits.request_bytes_max)");
+    throw failure(std::format(
+        "{}: {}, with one change of {} bytes. Raise the target's limit (--max-request-bytes, limits.request_bytes_max)",
+        keys_.cluster().name(), s.text, bytes));
   throw start_over{};
 }
 
@@ -234,7 +236,8 @@ replica::round replica::commit_round(std::span<const delta> steps, bool is_in_or
   for (std::size_t n = 0; n != outcomes.size(); ++n) {
     const auto& [status, answer] = outcomes[n];
     check(status, answer.header(), is_in_order ? steps[n].size() : changes, is_in_order ? steps[n].bytes() : bytes);
-    if (answer.responses_size() != 2) throw failure(keys_.cluster().name() + ": its answer is not etcd's");
+    if (answer.responses_size() != 2)
+      throw failure(std::format("{}: its answer is not etcd's", keys_.cluster().name()));
     if (answer.header().revision() <= revision_) continue;
     last_of_others_ = revision_ = answer.header().revision();
     take_mark(answer.responses(1).response_range());

@@ -1,12 +1,14 @@
 #include "daemon/replication/mirror/survey.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::mirror {
 
 objection differs_at(const std::string& key) {
-  return {"the target's key " + key +
-          " differs from the source. Either a client writes to the copy, or the source was restored from a backup"};
+  return {std::format("the target's key {} differs from the source. Either a client writes to the copy, or the source "
+                      "was restored from a backup",
+                      key)};
 }
 
 survey survey::of(pair_walk pairs, const std::function<void()>& pulse) {

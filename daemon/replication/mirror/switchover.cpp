@@ -1,6 +1,7 @@
 #include "daemon/replication/mirror/switchover.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::mirror {
 namespace {
@@ -94,7 +95,7 @@ bool switchover::source_has_changed() {
 }
 
 void switchover::repeat(const std::string& why) const {
-  plan_.from.tell(why + ", so the switch begins again");
+  plan_.from.tell(std::format("{}, so the switch begins again", why));
   throw start_over{};
 }
 

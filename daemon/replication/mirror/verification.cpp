@@ -3,6 +3,7 @@
 #include "daemon/replication/mirror/survey.hpp"
 
 #include <cstdint>
+#include <format>
 #include <limits>
 #include <string>
 
@@ -37,9 +38,10 @@ void check_origin(mark::origin o, std::int64_t until, replica& copy, key_span& s
     if (!is_in_doubt || there == nullptr || there->mod_revision() > copy.marked_at()) continue;
     if (wanted != nullptr && is_other_history) throw differs_at(key);
     if (wanted == nullptr)
-      throw objection{"the source lacks the copy's key " + key +
-                      ", and has compacted its history. Either it was deleted, or the source was restored from a "
-                      "backup and the copy holds the only version"};
+      throw objection{
+          std::format("the source lacks the copy's key {}, and has compacted its history. Either it was deleted, or "
+                      "the source was restored from a backup and the copy holds the only version",
+                      key)};
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <utility>
 
 namespace quorumd::standby {
@@ -37,7 +38,7 @@ bool download(const mirror::side& from, mirror::cluster_identity only, storage::
   // This logs in at a member that is current.
   if (const auto s = source.attempt("Auth/RoleList", pb::AuthRoleListRequest(), ignored);
       s.code != mirror::grpc_code::ok && !mirror::is_denied(s))
-    throw failure(source.name() + ": " + s.text);
+    throw failure(std::format("{}: {}", source.name(), s.text));
   const auto stream = source.open_stream("Maintenance/Snapshot", pb::SnapshotRequest());
   std::uint64_t bytes = 0;
   for (coro::time_point heard = from.loop.now();
@@ -45,17 +46,18 @@ bool download(const mirror::side& from, mirror::cluster_identity only, storage::
     const std::optional<std::string> message = stream->next(100ms);
     if (const auto end = stream->outcome(); !message && end) {
       if (end->code == mirror::grpc_code::ok || mirror::is_denied(*end)) return end->code == mirror::grpc_code::ok;
-      throw failure(source.name() + ": " + end->text);
+      throw failure(std::format("{}: {}", source.name(), end->text));
     }
     if (!message) continue;
     pb::SnapshotResponse piece;
-    if (!piece.ParseFromString(*message)) throw failure(source.name() + ": its snapshot is not etcd's");
+    if (!piece.ParseFromString(*message)) throw failure(std::format("{}: its snapshot is not etcd's", source.name()));
     if (const auto written = into.write(bytes, std::as_bytes(std::span(piece.blob()))); !written)
-      throw failure(written.error().message() + ". Set TMPDIR to a directory with space for the source's snapshot");
+      throw failure(
+          std::format("{}. Set TMPDIR to a directory with space for the source's snapshot", written.error().message()));
     bytes += piece.blob().size();
     heard = from.loop.now();
   }
-  throw failure(source.name() + " does not send its snapshot");
+  throw failure(std::format("{} does not send its snapshot", source.name()));
 }
 
 std::optional<std::vector<kv::account_item>> fetch_accounts(const mirror::side& from, mirror::cluster_identity only,
@@ -100,7 +102,8 @@ std::string answers_to(mirror::remote& source, const char* method, const std::ve
   for (auto next = requests.begin(); next != requests.end();) {
     const auto first = std::exchange(next, std::ranges::next(next, calls_max, requests.end()));
     for (auto& [status, answer] : source.attempt_all<Response>(method, std::vector(first, next))) {
-      if (status.code == mirror::grpc_code::unavailable) throw failure(source.name() + ": " + status.text);
+      if (status.code == mirror::grpc_code::unavailable)
+        throw failure(std::format("{}: {}", source.name(), status.text));
       all += std::to_string(kv::hash_of_text(without_header(std::move(answer))));
     }
   }
@@ -119,7 +122,7 @@ std::string rights_in(mirror::remote& source, const pb::AuthUserListResponse& us
   log_in.set_password(source.settings().password);
   pb::AuthenticateResponse ignored;
   const mirror::grpc_status s = source.attempt("Auth/Authenticate", log_in, ignored);
-  if (s.code == mirror::grpc_code::unavailable) throw failure(source.name() + ": " + s.text);
+  if (s.code == mirror::grpc_code::unavailable) throw failure(std::format("{}: {}", source.name(), s.text));
   return (s.code == mirror::grpc_code::failed_precondition ? "off" : "on") +
          answers_to<pb::AuthUserGetResponse>(source, "Auth/UserGet", of_users) +
          answers_to<pb::AuthRoleGetResponse>(source, "Auth/RoleGet", of_roles);
@@ -138,11 +141,11 @@ std::optional<account_copy::fingerprint> account_copy::look(mirror::remote& sour
        {has_revision ? asked : mirror::grpc_status(), source.attempt("Auth/UserList", pb::AuthUserListRequest(), users),
         source.attempt("Auth/RoleList", pb::AuthRoleListRequest(), roles)}) {
     if (mirror::is_denied(s)) return std::nullopt;
-    if (mirror::refuses_user(s)) throw refused_user(source.name() + ": " + s.text);
-    if (s.code != mirror::grpc_code::ok) throw failure(source.name() + ": " + s.text);
+    if (mirror::refuses_user(s)) throw refused_user(std::format("{}: {}", source.name(), s.text));
+    if (s.code != mirror::grpc_code::ok) throw failure(std::format("{}: {}", source.name(), s.text));
   }
   const bool is_empty = users.users().empty() && roles.roles().empty();
-  std::string all = without_header(status) + '\n' + without_header(users) + '\n' + without_header(roles);
+  std::string all = std::format("{}\n{}\n{}", without_header(status), without_header(users), without_header(roles));
   if (!has_revision && !is_empty) all += rights_in(source, users, roles);
   return fingerprint{.hash = kv::hash_of_text(all) | 1, .is_empty = is_empty, .covers_passwords = has_revision};
 }
@@ -235,7 +238,7 @@ void account_copy::end_fetch() {
 }
 
 void account_copy::fail(const failure& why) {
-  const std::string text = std::string("the source's latest users were not copied: ") + why.what();
+  const std::string text = std::format("the source's latest users were not copied: {}", why.what());
   if (std::exchange(failure_, text) != text) target_.tell(text);
 }
 

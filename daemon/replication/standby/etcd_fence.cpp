@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <string>
 #include <vector>
 
@@ -62,7 +63,7 @@ class etcd_fence final : public fence {
     const auto answer =
         source_.attempt_all<mirror::pb::AlarmResponse>("Maintenance/Alarm", std::vector{alarm_request()});
     if (answer[0].status.code != mirror::grpc_code::ok)
-      throw refusal(source_.name() + " does not list its alarms: " + answer[0].status.text);
+      throw refusal(std::format("{} does not list its alarms: {}", source_.name(), answer[0].status.text));
     return {answer[0].answer.alarms().begin(), answer[0].answer.alarms().end()};
   }
 
@@ -76,7 +77,8 @@ class etcd_fence final : public fence {
     const mirror::grpc_status s = source_.attempt_despite_alarm("KV/DeleteRange", request, answer);
     if (s.code == mirror::grpc_code::ok)
       throw refusal("the source's alarms have not stopped its deletions. Try the promotion again");
-    if (s.code != mirror::grpc_code::data_loss) throw refusal(source_.name() + " does not prove its fence: " + s.text);
+    if (s.code != mirror::grpc_code::data_loss)
+      throw refusal(std::format("{} does not prove its fence: {}", source_.name(), s.text));
   }
 
   /// A CORRUPT alarm without its NOSPACE alarm has arrived after its abort. The next NOSPACE alarm then disables the
@@ -86,9 +88,10 @@ class etcd_fence final : public fence {
     for (const alarm& a : all) {
       if (a.alarm() != mirror::pb::CORRUPT) continue;
       if (!target_.owns_fence(a.memberid()))
-        throw refusal("the source has a CORRUPT alarm for " + hex64(a.memberid()) +
-                      ". Either that member is corrupt, or another standby has fenced the source. If that standby is "
-                      "lost, 'etcdctl alarm disarm' lifts its fence");
+        throw refusal(
+            std::format("the source has a CORRUPT alarm for {}. Either that member is corrupt, or another standby has "
+                        "fenced the source. If that standby is lost, 'etcdctl alarm disarm' lifts its fence",
+                        hex64(a.memberid())));
       if (std::ranges::count(all, a.memberid(), &alarm::memberid) != std::ssize(fence_alarms))
         throw refusal("an alarm of an earlier promotion came late, which disables the fence. Try the promotion again");
     }
@@ -102,8 +105,8 @@ class etcd_fence final : public fence {
     mirror::pb::AlarmResponse answer;
     if (const mirror::grpc_status s = source_.attempt("Maintenance/Alarm", request, answer);
         s.code != mirror::grpc_code::ok)
-      throw refusal(source_.name() + " does not change its alarm: " + s.text +
-                    ". A promotion needs the role root there");
+      throw refusal(std::format("{} does not change its alarm: {}. A promotion needs the role root there",
+                                source_.name(), s.text));
   }
 
   mirror::remote& source_;

@@ -1,5 +1,6 @@
 #include "daemon/replication/standby/fence.hpp"
 
+#include <format>
 #include <string>
 
 namespace quorumd::standby {
@@ -22,7 +23,7 @@ class keyspace_fence final : public fence {
       do {
         source_.load();
         if (source_.head().phase != kv::standby_phase::none && !is_own())
-          throw refusal("the source is a standby itself, of " + source_.report().source);
+          throw refusal(std::format("the source is a standby itself, of {}", source_.report().source));
         // Fails if this attempt is over. Otherwise the fence cannot follow any later step at the source.
         target_.send(kv::steps::note{});
         source_.report() = {.source = target_.name(), .as_of_ms = target_.unix_ms()};

@@ -3,6 +3,7 @@
 #include "daemon/replication/mirror/lease_copy.hpp"
 
 #include <algorithm>
+#include <format>
 #include <span>
 
 namespace quorumd::standby {
@@ -58,7 +59,7 @@ std::vector<std::int64_t> lease_table::of_target() {
   do {
     const client::call_result answer = target_.call(kv::command(page));
     const auto* const found = std::get_if<kv::lease_answer>(&target_.body_in<kv::reply>(answer).body);
-    if (found == nullptr) throw failure(target_.name() + " sent an answer of the wrong kind");
+    if (found == nullptr) throw failure(std::format("{} sent an answer of the wrong kind", target_.name()));
     for (const lease_id id : found->leases) ids.push_back(static_cast<std::int64_t>(id.value()));
     page.id = found->continues_after();
   } while (page.id);

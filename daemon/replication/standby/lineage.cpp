@@ -4,6 +4,7 @@
 #include "daemon/replication/mirror/change_feed.hpp"
 
 #include <algorithm>
+#include <format>
 #include <string>
 
 namespace quorumd::standby {
@@ -19,7 +20,7 @@ std::int64_t signed_value(revision r) {
 }
 
 [[noreturn]] void stop_as_restored(const std::string& why) {
-  throw stopped(kv::standby_trouble::source_restored, why + ". It may have been restored from a backup");
+  throw stopped(kv::standby_trouble::source_restored, std::format("{}. It may have been restored from a backup", why));
 }
 
 } // namespace
@@ -54,7 +55,8 @@ sighting lineage::look() {
 
 void lineage::admit(mirror::cluster_identity found, bool is_standby) {
   if (is_standby && target_.notes().cluster() != 0 && found != target_.source())
-    throw failure(source_.cluster().name() + " is a standby, perhaps this one, and not the source" + advice);
+    throw failure(
+        std::format("{} is a standby, perhaps this one, and not the source{}", source_.cluster().name(), advice));
   source_.cluster().expect(found);
 }
 
@@ -66,9 +68,9 @@ void lineage::expect_known_source() {
 /// Only the source itself can lift its fence.
 void lineage::consider_successor() {
   if (target_.may_have_fenced())
-    throw failure(source_.cluster().name() + " is another cluster than the source, which may be fenced" + advice +
-                  ". The source is " + target_.report().source +
-                  ". If it is lost, run 'quorumd standby promote --force', or begin in a new keyspace");
+    throw failure(std::format("{} is another cluster than the source, which may be fenced{}. The source is {}. If it "
+                              "is lost, run 'quorumd standby promote --force', or begin in a new keyspace",
+                              source_.cluster().name(), advice, target_.report().source));
   source_.cluster().forget_cluster();
 }
 
@@ -87,25 +89,26 @@ const char* lineage::doubt_about(const sighting& seen) {
 
 bool lineage::judge(const sighting& seen) {
   if (seen.position == sighting::reach::future)
-    stop_as_restored("the source has gone back to revision " + phrases::grouped(seen.latest.value()));
+    stop_as_restored(std::format("the source has gone back to revision {}", phrases::grouped(seen.latest.value())));
   const char* const doubt = doubt_about(seen);
   const bool is_readable = seen.position == sighting::reach::readable;
   if (target_.is_copying()) return doubt == nullptr && is_readable; // nobody can use a part of a copy
   if (doubt != nullptr && !is_readable)
-    stop_as_restored(doubt + std::string(", and the two can no longer be compared"));
+    stop_as_restored(std::format("{}, and the two can no longer be compared", doubt));
   if (doubt == nullptr && seen.history) return is_readable;
 
   const std::string& anchor = target_.notes().anchor();
   std::optional<std::string> different;
   if (doubt != nullptr || !is_readable) {
-    target_.tell(std::string(doubt != nullptr ? doubt : "the source has compacted the standby's revision") +
-                 ", so all keys are compared");
+    target_.tell(std::format("{}, so all keys are compared",
+                             doubt != nullptr ? doubt : "the source has compacted the standby's revision"));
     different = keys_.compare_all(is_readable ? verifier::source_at::same : verifier::source_at::later);
   } else if (!anchor.empty()) {
     different = keys_.compare_key(anchor);
   }
   if (different)
-    stop_as_restored("the source has another history of the key " + phrases::escaped_text(different->substr(0, 256)));
+    stop_as_restored(
+        std::format("the source has another history of the key {}", phrases::escaped_text(different->substr(0, 256))));
   return is_readable;
 }
 

@@ -3,6 +3,7 @@
 #include "config/phrases/phrases.hpp"
 
 #include <chrono>
+#include <format>
 #include <string>
 #include <utility>
 
@@ -68,7 +69,7 @@ void promotion::note_trouble(std::string text) {
 }
 
 void promotion::refuse(const std::string& why) {
-  target_.tell("the promotion is aborted: " + why);
+  target_.tell(std::format("the promotion is aborted: {}", why));
   note_trouble(why);
   if (awaits_stop()) target_.notes().set_stage(checkpoint::FENCING);
   target_.send(kv::steps::note{});
@@ -130,7 +131,7 @@ void promotion::raise_fence() {
   target_.send(kv::steps::note{});
   if (target_.head().request != kv::standby_request::promote) return restart();
   goal_ = the_fence().raise();
-  target_.tell("the source is fenced at revision " + phrases::grouped(goal_.value()));
+  target_.tell(std::format("the source is fenced at revision {}", phrases::grouped(goal_.value())));
   phase_ = phase::fenced;
 }
 
@@ -160,7 +161,8 @@ void promotion::open() {
   if (!answering.empty()) parts_.accounts.fetch_if_changed(answering);
   if (std::exchange(has_met_foreign_, !foreign.empty())) r.trouble_text.clear();
   if (has_met_foreign_)
-    r.trouble_text = foreign + " belongs to another cluster of etcd. Point that address to quorumd, or abort";
+    r.trouble_text =
+        std::format("{} belongs to another cluster of etcd. Point that address to quorumd, or abort", foreign);
   if (!parts_.accounts.failure_text().empty()) r.trouble_text = parts_.accounts.failure_text();
   r.reported_ms = now_ms;
   if (source < fence::service::refuses) r.as_of_ms = now_ms;
@@ -183,7 +185,7 @@ void promotion::abort() {
     target_.notes().set_may_be_fenced(false);
   } catch (const failure& why) {
     target_.notes().set_may_be_fenced(true);
-    const std::string text = std::string("the source may still be fenced: ") + why.what();
+    const std::string text = std::format("the source may still be fenced: {}", why.what());
     target_.tell(text);
     note_trouble(text);
   }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <string>
 
 namespace quorumd::standby {
@@ -26,7 +27,7 @@ constexpr auto feed_turn_max = 50ms;
 std::string name_of_source(const mirror::side& s) {
   std::string all;
   for (const coro::endpoint& e : s.endpoints) all += (all.empty() ? "" : ",") + coro::to_string(e);
-  return s.keyspace.empty() ? all : "the keyspace " + s.keyspace + " at " + all;
+  return s.keyspace.empty() ? all : std::format("the keyspace {} at {}", s.keyspace, all);
 }
 
 } // namespace
@@ -60,7 +61,8 @@ void replicator::replicate() {
       continue;
     } catch (const start_over& why) {
       if (why.is_too_large)
-        meet_obstacle("a value after revision " + phrases::grouped(fed_.value()) + " is too large for quorumd", began);
+        meet_obstacle(std::format("a value after revision {} is too large for quorumd", phrases::grouped(fed_.value())),
+                      began);
       must_copy_ = must_copy_ || (why.lacks_history && !why.is_too_large);
     } catch (const obstacle& why) {
       meet_obstacle(why.what(), began);
@@ -98,7 +100,8 @@ void replicator::wait_for_other_replicator() {
 
 /// An attempt may have read all keys of the source, so a long one gets a long pause.
 void replicator::meet_obstacle(const std::string& why, coro::time_point attempted) {
-  if (std::exchange(obstacle_, why) != why || retry_pause_ == coro::duration()) target_.tell(why + ". Trying again");
+  if (std::exchange(obstacle_, why) != why || retry_pause_ == coro::duration())
+    target_.tell(std::format("{}. Trying again", why));
   retry_pause_ = std::clamp<coro::duration>(2 * retry_pause_, retry_pause_min, retry_pause_max);
   const coro::duration spared = std::min<coro::duration>((target_.now() - attempted) * spare_factor, spare_pause_max);
   retry_due_ = target_.now() + std::max(retry_pause_, spared);
@@ -125,10 +128,11 @@ void replicator::clear_obstacle() {
 
 void replicator::stop(const stopped& why) {
   target_.load();
-  const std::string holds = target_.is_copying() ? "The standby holds a part of an earlier copy"
-                                                 : "The standby holds " + phrases::counted(target_.keys(), "key") +
-                                                       " at revision " + phrases::grouped(target_.current().value()) +
-                                                       ", and may have the only copy of some writes";
+  const std::string holds =
+      target_.is_copying()
+          ? "The standby holds a part of an earlier copy"
+          : std::format("The standby holds {} at revision {}, and may have the only copy of some writes",
+                        phrases::counted(target_.keys(), "key"), phrases::grouped(target_.current().value()));
   target_.report().trouble = why.trouble;
   target_.report().trouble_text = why.what() + (". " + holds);
   const std::string text = target_.report().trouble_text;
@@ -163,8 +167,8 @@ void replicator::advance() {
 void replicator::resume() {
   const bool is_new = target_.head().phase == kv::standby_phase::none;
   if (is_new && target_.keys() != 0)
-    throw failure(target_.name() + " has " + phrases::counted(target_.keys(), "key") +
-                  ". A standby begins in an empty keyspace");
+    throw failure(std::format("{} has {}. A standby begins in an empty keyspace", target_.name(),
+                              phrases::counted(target_.keys(), "key")));
   const std::uint64_t before_ms = target_.unix_ms();
   const sighting seen = lineage_.look();
   judged_ = source_.cluster().interruptions();
@@ -188,8 +192,8 @@ void replicator::resume() {
   keys_.resume();
   accounts_.look_again();
   if (!std::exchange(has_claimed_, true))
-    target_.tell("following " + target_.report().source + " from revision " +
-                 phrases::grouped(target_.current().value()));
+    target_.tell(std::format("following {} from revision {}", target_.report().source,
+                             phrases::grouped(target_.current().value())));
 }
 
 /// A promotion ends first, because a fenced source refuses the reads of a copy.
@@ -200,9 +204,9 @@ void replicator::begin_copy() {
   const sighting seen = lineage_.look();
   check_source();
   if (seen.latest < target_.current() || (seen.latest == target_.current() && target_.keys() != 0))
-    throw failure(target_.name() + " has revision " + phrases::grouped(target_.current().value()) +
-                  ", and the source has " + phrases::grouped(seen.latest.value()) +
-                  ". Revisions never go back, so use a new keyspace or cluster");
+    throw failure(std::format(
+        "{} has revision {}, and the source has {}. Revisions never go back, so use a new keyspace or cluster",
+        target_.name(), phrases::grouped(target_.current().value()), phrases::grouped(seen.latest.value())));
   target_.report() = {.as_of_ms = before_ms};
   target_.notes().set_surplus(INT64_MIN);
   target_.notes().clear_anchor();
@@ -211,8 +215,8 @@ void replicator::begin_copy() {
   has_claimed_ = true;
   must_copy_ = false;
   copy_from_ = {};
-  target_.tell("copying " + target_.report().source + " from revision " + phrases::grouped(seen.latest.value()) +
-               " on");
+  target_.tell(
+      std::format("copying {} from revision {} on", target_.report().source, phrases::grouped(seen.latest.value())));
   keys_.resume();
   verifier_.restart();
   accounts_.look_again();
@@ -321,8 +325,8 @@ void replicator::follow() {
     clear_obstacle();
     keys_.copy_page();
     if (!target_.is_copying())
-      target_.tell("the standby has all " + phrases::counted(target_.keys(), "key") + " at revision " +
-                   phrases::grouped(target_.current().value()));
+      target_.tell(std::format("the standby has all {} at revision {}", phrases::counted(target_.keys(), "key"),
+                               phrases::grouped(target_.current().value())));
   }
   promotion_.advance();
   if (target_.is_copying() || promotion_.is_requested() || is_promoted()) return;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <format>
 
 namespace quorumd::standby {
 namespace {
@@ -48,13 +49,13 @@ standing standing_of(standby_client& s) {
     all.blockers.emplace_back(s.may_have_fenced() ? "the standby has stopped, and the source may be fenced"
                                                   : "the standby has stopped");
   else if (all.is == stage::fenced)
-    all.blockers.push_back("it has moved to " + r.source + ", and no replicator follows that");
+    all.blockers.push_back(std::format("it has moved to {}, and no replicator follows that", r.source));
   else if (!all.has_replicator)
     all.blockers.emplace_back("no replicator runs, or it does not reach the source");
   else if (!s.notes().obstacle().empty())
     all.blockers.push_back(s.notes().obstacle());
   else if (all.lag_ms > health::standby_lag_ms_max)
-    all.blockers.push_back("the standby lags by up to " + phrases::time_since(r.as_of_ms, now_ms));
+    all.blockers.push_back(std::format("the standby lags by up to {}", phrases::time_since(r.as_of_ms, now_ms)));
   if (s.is_copying()) all.blockers.emplace_back("the copy is not whole");
   if (s.notes().lacks_accounts()) all.blockers.emplace_back("the replicator's user lacks the role root at the source");
   return all;
@@ -65,7 +66,7 @@ standing standing_of_standby(standby_client& s) {
   s.load();
   standing now = standing_of(s);
   if (now.is == stage::no_standby)
-    throw failure(s.name() + " is no standby. Start one with 'quorumd standby run --from URL'");
+    throw failure(std::format("{} is no standby. Start one with 'quorumd standby run --from URL'", s.name()));
   return now;
 }
 
@@ -109,26 +110,28 @@ standing promote(const native_side& standby, const std::function<void(const stan
   standing now = standing_of_standby(s);
   if (now.is == stage::promoted) return now;
   if (s.head().request != standby_request::promote && !now.blockers.empty())
-    throw failure("nothing was changed, because " + now.blockers.front() + ". See 'quorumd standby status'");
+    throw failure(std::format("nothing was changed, because {}. See 'quorumd standby status'", now.blockers.front()));
   s.request({.to = standby_request::promote});
   bool has_asked = false;
   now = await_replicator(s, [&](const standing& seen) {
     if (seen.is == stage::awaits_stop && !seen.members.empty() && !std::exchange(has_asked, true)) stop_source(seen);
   });
   if (now.is == stage::promoted) return now;
-  throw failure(now.report.trouble_text.empty() ? "the promotion was aborted"
-                                                : "the promotion was aborted: " + now.report.trouble_text);
+  throw failure(now.report.trouble_text.empty()
+                    ? "the promotion was aborted"
+                    : std::format("the promotion was aborted: {}", now.report.trouble_text));
 }
 
 standing abort_promotion(const native_side& standby) {
   standby_client s(standby);
   if (standing_of_standby(s).is == stage::fenced)
-    throw failure(s.name() + " is the source of a promotion. Abort that at its target, " + s.report().source);
-  if (s.has_foreign_promotion())
     throw failure(
-        s.name() +
-        " was restored from a backup, so only the original standby can abort its promotion. If that is lost for good, "
-        "run 'etcdctl alarm disarm' at etcd, or 'quorumd standby promote --force' at a source of quorumd");
+        std::format("{} is the source of a promotion. Abort that at its target, {}", s.name(), s.report().source));
+  if (s.has_foreign_promotion())
+    throw failure(std::format(
+        "{} was restored from a backup, so only the original standby can abort its promotion. If that is lost for "
+        "good, run 'etcdctl alarm disarm' at etcd, or 'quorumd standby promote --force' at a source of quorumd",
+        s.name()));
   if (s.head().phase != kv::standby_phase::none && s.head().request == standby_request::none &&
       !s.notes().may_be_fenced()) {
     s.tell("this standby has no promotion under way. If another standby has fenced the source, it stays fenced");

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <format>
 #include <utility>
 
 namespace quorumd::standby {
@@ -27,9 +28,9 @@ void check_size(const kv::standby_step& s, const client::call_error& e) {
   const std::string what =
       s.records().empty()
           ? "all users and roles together are"
-          : "the key " + phrases::escaped_text(std::ranges::max(s.records(), {}, size_of).key.substr(0, 100)) +
-                " with its value is";
-  throw obstacle(what + " larger than the standby's limits.request_bytes_max");
+          : std::format("the key {} with its value is",
+                        phrases::escaped_text(std::ranges::max(s.records(), {}, size_of).key.substr(0, 100)));
+  throw obstacle(std::format("{} larger than the standby's limits.request_bytes_max", what));
 }
 
 } // namespace
@@ -60,7 +61,7 @@ coro::task<void> standby_client::close() {
 std::string standby_client::name() const {
   std::string all;
   for (const client::client_endpoint& e : side_.options.endpoints) all += (all.empty() ? "" : ",") + e.name();
-  return side_.options.keyspace.empty() ? all : "the keyspace " + side_.options.keyspace + " at " + all;
+  return side_.options.keyspace.empty() ? all : std::format("the keyspace {} at {}", side_.options.keyspace, all);
 }
 
 coro::task<client::call_result> standby_client::ask(const client::client_body* body, coro::duration timeout,
@@ -82,7 +83,7 @@ client::call_result standby_client::call(const client::client_body& body, bool n
     client::call_result answer = side_.thread.result_of(side_.loop, ask(&body, timeout, how));
     if (answer.has_value() && expected_ && answered_by_ != expected_) {
       if (++strangers == side_.options.endpoints.size())
-        throw failure(name() + " leads to another cluster than the one that the standby follows");
+        throw failure(std::format("{} leads to another cluster than the one that the standby follows", name()));
       first_endpoint_ = (first_endpoint_ + 1) % side_.options.endpoints.size();
       side_.thread.finish(side_.loop, close());
       side_.thread.finish(side_.loop, open());
@@ -92,11 +93,11 @@ client::call_result standby_client::call(const client::client_body& body, bool n
         answer.has_error() && !answer.error().refuses_log_in() &&
         (answer.error().is_transient() || (answer.error().code() == wire::request_errc::no_space && !needs_space));
     if (!may_pass || !has_answered_) {
-      if (has_failed && answer.has_value()) tell(name() + " answers");
+      if (has_failed && answer.has_value()) tell(std::format("{} answers", name()));
       has_answered_ = has_answered_ || answer.has_value();
       return answer;
     }
-    if (!std::exchange(has_failed, true)) tell(answer.error().message() + ". Trying again");
+    if (!std::exchange(has_failed, true)) tell(std::format("{}. Trying again", answer.error().message()));
     if (answer.error().code() == wire::request_errc::unknown || answer.error().code() == wire::request_errc::timeout)
       timeout = std::min(2 * timeout, timeout_factor_max * side_.timeout);
     sleep(std::chrono::milliseconds(200));
@@ -106,7 +107,8 @@ client::call_result standby_client::call(const client::client_body& body, bool n
 std::string standby_client::explain(const client::call_error& e) {
   constexpr std::array of_rights{kv::errc::user_needed, kv::errc::user_unknown, kv::errc::permission_denied};
   if (!e.refuses_log_in() && std::ranges::count(of_rights, e.store().code()) == 0) return e.message();
-  return e.message() + ". This needs the admin socket, or a user with the role root. A standby has its source's users";
+  return std::format("{}. This needs the admin socket, or a user with the role root. A standby has its source's users",
+                     e.message());
 }
 
 bool standby_client::owns_fence(std::uint64_t id) const {
@@ -120,7 +122,7 @@ bool standby_client::may_have_fenced() const {
 stopped standby_client::with_fence_warning(const stopped& why) const {
   if (!may_have_fenced()) return why;
   return {why.trouble,
-          why.what() + std::string(". The source may be fenced, which 'quorumd standby promote --abort' ends")};
+          std::format("{}. The source may be fenced, which 'quorumd standby promote --abort' ends", why.what())};
 }
 
 bool standby_client::has_foreign_promotion() const {
@@ -133,10 +135,10 @@ kv::step_outcome standby_client::exchange(const kv::command& c) {
   const client::call_result answer = call(c, step != nullptr && adds_data(*step));
   if (answer.has_error() && step != nullptr) check_size(*step, answer.error());
   if (answer.has_error() && step == nullptr && answer.error().code() == wire::request_errc::invalid)
-    throw failure(answer.error().message() + ". Standbys need quorumd 0.8.0 or later");
+    throw failure(std::format("{}. Standbys need quorumd 0.8.0 or later", answer.error().message()));
   const auto& reply = body_in<kv::reply>(answer);
   const auto* const state = std::get_if<kv::standby_answer>(&reply.body);
-  if (state == nullptr) throw failure(name() + " sent an answer of the wrong kind");
+  if (state == nullptr) throw failure(std::format("{} sent an answer of the wrong kind", name()));
   state_ = *state;
   current_ = reply.revision;
   return state_.outcome;
@@ -144,7 +146,8 @@ kv::step_outcome standby_client::exchange(const kv::command& c) {
 
 void standby_client::adopt_report() {
   report_ = head().report;
-  if (!notes_.ParseFromString(report_.checkpoint)) throw failure(name() + " has a checkpoint that no replicator wrote");
+  if (!notes_.ParseFromString(report_.checkpoint))
+    throw failure(std::format("{} has a checkpoint that no replicator wrote", name()));
 }
 
 void standby_client::load() {

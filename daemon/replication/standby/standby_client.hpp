@@ -7,6 +7,7 @@
 #include "standby.pb.h"
 
 #include <cstdint>
+#include <format>
 #include <memory>
 #include <string>
 
@@ -89,7 +90,7 @@ class standby_client {
   template <class Body>
   [[nodiscard]] const Body& body_in(const client::call_result& r) const {
     if (const auto* const body = client::body_of<Body>(r)) return *body;
-    throw failure(r.has_error() ? explain(r.error()) : name() + " sent an answer of the wrong kind");
+    throw failure(r.has_error() ? explain(r.error()) : std::format("{} sent an answer of the wrong kind", name()));
   }
 
   [[nodiscard]] std::string name() const;

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 
 namespace quorumd::standby {
 namespace {
@@ -105,8 +106,8 @@ void verifier::advance(bool hurries) {
   if (!unless_compacted([&] { v = compare_page(*next_key_, std::string(kv::no_end), source_at::same); })) return;
   if (source_.interruptions() != interruptions) throw start_over{}; // the source may be a restored one now
   if (v.different)
-    throw stopped(kv::standby_trouble::differs, "the key " + phrases::escaped_text(v.different->substr(0, 256)) +
-                                                    " differs between the source and the standby");
+    throw stopped(kv::standby_trouble::differs, std::format("the key {} differs between the source and the standby",
+                                                            phrases::escaped_text(v.different->substr(0, 256))));
   next_key_ = v.next_key;
   due_ = target_.now() + (target_.now() - began) * pause_factor;
   if (next_key_) return;

@@ -16,6 +16,7 @@
 #include <cerrno>
 #include <fcntl.h>
 #include <filesystem>
+#include <format>
 #include <set>
 #include <string>
 #include <sys/file.h>
@@ -46,7 +47,7 @@ bool has_node(const std::string& folder) {
 
 std::string unused_name(const std::string& first) {
   std::string name = first;
-  for (int n = 2; may_exist(name); ++n) name = first + '-' + std::to_string(n);
+  for (int n = 2; may_exist(name); ++n) name = std::format("{}-{}", first, n);
   return name;
 }
 
@@ -147,9 +148,9 @@ storage::result<void> etcd_data_dir::plan(config::etcd_flags& flags) {
                    "node's data. Bring the two folders from the same place. To continue with this 'quorumd', remove "
                    "'quorumd/etcd-pairing'");
   if (member_.holds() == member_content::only_log)
-    return refusal("it has a log of etcd, but " + member_.database() +
-                   " is missing. Bring that file back. To start without data, remove the folder 'member', and the log "
-                   "in --wal-dir if you give that flag");
+    return refusal(std::format("it has a log of etcd, but {} is missing. Bring that file back. To start without data, "
+                               "remove the folder 'member', and the log in --wal-dir if you give that flag",
+                               member_.database()));
   was_begun_ = *own && mark && (*own)->id == mark->id && (*own)->starts == 1 && mark->starts == 1;
   return may_exist(import_) ? plan_import(flags) : plan_new_node(flags);
 }
@@ -170,7 +171,9 @@ storage::result<void> etcd_data_dir::take_back_import(std::optional<etcd_pairing
   // Without this, imports that run out of memory again and again would fill the disk.
   std::error_code error;
   std::filesystem::remove_all(storage::join(node_, "snapshots"), error);
-  if (error) return storage::error(storage::error_code::io, node_, "remove an incomplete import: " + error.message());
+  if (error)
+    return storage::error(storage::error_code::io, node_,
+                          std::format("remove an incomplete import: {}", error.message()));
   return {};
 }
 
@@ -208,10 +211,10 @@ storage::result<void> etcd_data_dir::plan_paired_node(const etcd_pairing& own) {
   // A copy that was made while the node ran has the right count of starts.
   const etcd_pairing& mark = *member_.mark();
   if (mark.starts >= own.starts && (!mark.is_copy || own.is_copy)) return plan_unpaired_node();
-  return refusal("its folder 'member' is an earlier copy. quorumd keeps its data beside that folder, so the copy lacks "
-                 "it. Restore a snapshot. To continue with the node's newest data, " +
-                 (comes_back_.empty() ? "" : "put " + comes_back_ + " in the place of 'quorumd', and ") +
-                 "remove 'quorumd/etcd-pairing'");
+  return refusal(std::format(
+      "its folder 'member' is an earlier copy. quorumd keeps its data beside that folder, so the copy lacks it. "
+      "Restore a snapshot. To continue with the node's newest data, {}remove 'quorumd/etcd-pairing'",
+      comes_back_.empty() ? "" : std::format("put {} in the place of 'quorumd', and ", comes_back_)));
 }
 
 /// Finds the node that was set aside when this `member` was moved away. It takes the newest of several copies.
@@ -258,25 +261,26 @@ storage::result<void> etcd_data_dir::plan_beside_used_member(bool joins) {
                    "data. Restore a file of 'etcdctl snapshot save'");
   if (joins) return {};
   if (const auto aside = find_set_aside(); aside && aside->pairing.starts >= member_.mark()->starts)
-    return refusal("the data of its folder 'member' is in " + aside->folder +
-                   ". To continue with it, put that folder in the place of 'quorumd'. To start without data, remove "
-                   "'member'");
+    return refusal(std::format("the data of its folder 'member' is in {}. To continue with it, put that folder in the "
+                               "place of 'quorumd'. To start without data, remove 'member'",
+                               aside->folder));
   if (member_.holds() == member_content::placeholder)
     return was_begun_ ? outcome()
                       : refusal("its folder 'member' has no data, because quorumd keeps the data beside it, in "
                                 "'quorumd'. Bring that folder here too. To start without data, remove 'member'");
   const std::optional<etcd_pairing>& mark = member_.mark();
-  const std::string traces = !mark ? "" : mark->is_marked ? member_.mark_file() + " and " : "'quorumd.pairing' and ";
+  const std::string traces = !mark             ? ""
+                             : mark->is_marked ? std::format("{} and ", member_.mark_file())
+                                               : "'quorumd.pairing' and ";
   // Versions without marks left the same trace when they refused the folder.
   const std::string past = mark ? "quorumd has taken over its folder 'member' before, so 'member' lacks all writes "
                                   "since then, and the node in 'quorumd' is gone"
                                 : "an earlier version of quorumd has taken over its folder 'member' before, or refused "
                                   "it. After a takeover, 'member' lacks all later writes, and the node in 'quorumd' is "
                                   "gone";
-  return refusal(past +
-                 ". To join a cluster, start with --initial-cluster-state=existing. To start "
-                 "without data, remove 'member'. To take its old data, remove " +
-                 traces + "'quorumd.origin'");
+  return refusal(std::format("{}. To join a cluster, start with --initial-cluster-state=existing. To start without "
+                             "data, remove 'member'. To take its old data, remove {}'quorumd.origin'",
+                             past, traces));
 }
 
 storage::result<void> etcd_data_dir::prepare(const config::settings& s) {
@@ -295,7 +299,7 @@ storage::result<void> etcd_data_dir::prepare(const config::settings& s) {
   const auto paired = pair(next);
   if (paired || !resumes_ || finishes_import_) return paired;
   // A full disk must not stop a node from starting.
-  note_("warning: the folder 'member' is not marked for this start: " + paired.error().message());
+  note_(std::format("warning: the folder 'member' is not marked for this start: {}", paired.error().message()));
   return {};
 }
 
@@ -310,20 +314,20 @@ storage::result<void> etcd_data_dir::clear_node_folder() {
   const bool has_leftovers = !source_.empty() && may_exist(storage::join(node_, "snapshots"));
   if (has_node(node_) || (!comes_back_.empty() && may_exist(node_))) {
     const std::string fate = member_.has_database() ? "replaced" : "removed";
-    if (auto moved = set_aside("the folder 'member' was " + fate); !moved) return moved;
+    if (auto moved = set_aside(std::format("the folder 'member' was {}", fate)); !moved) return moved;
   } else if (has_leftovers) {
     if (auto moved = set_aside(import_was_interrupted); !moved) return moved;
   }
   if (comes_back_.empty()) return {};
-  note_("the folder 'member' of " + comes_back_ + " is back, so the node continues with that data");
+  note_(std::format("the folder 'member' of {} is back, so the node continues with that data", comes_back_));
   return move(comes_back_, node_);
 }
 
 storage::result<void> etcd_data_dir::set_aside(const std::string& why) {
   const std::string place = unused_name(file(set_aside_name));
   if (auto moved = move(node_, place); !moved) return moved;
-  note_("warning: moved " + node_ + " to " + place + ", because " + why +
-        ". Remove it when you no longer need its data");
+  note_(std::format("warning: moved {} to {}, because {}. Remove it when you no longer need its data", node_, place,
+                    why));
   return {};
 }
 
@@ -342,8 +346,8 @@ storage::result<void> etcd_data_dir::restore(const config::settings& s, etcd_pai
   const auto restored = node::restore_snapshot(input, entropy, source_, plan, extend_start);
   if (!restored) return restored.error();
   if (auto paired = pair(next); !paired) return paired;
-  note_("took " + phrases::grouped(restored->keys) + " keys at revision " +
-        phrases::grouped(restored->current.value()) + " from " + source_);
+  note_(std::format("took {} keys at revision {} from {}", phrases::grouped(restored->keys),
+                    phrases::grouped(restored->current.value()), source_));
   return {};
 }
 
@@ -367,7 +371,8 @@ void etcd_data_dir::keep_name(config::etcd_flags& flags) {
   if (!comes_back_.empty() || !whose || whose->node_name == flags.text("name", "default")) return;
   coro::system_entropy entropy;
   if (const auto now = node::examine(files_, entropy, node_); !now || now->roster.records.size() != 1) return;
-  flags.notes.push_back("--name counts only at the first start, so this member stays " + whose->node_name);
+  flags.notes.push_back(
+      std::format("--name counts only at the first start, so this member stays {}", whose->node_name));
   flags.values["name"] = whose->node_name;
 }
 
@@ -377,10 +382,10 @@ void etcd_data_dir::warn_if_alone() {
   if (const auto first = node::decode_roster(whose->beginning); !first || first->records.size() != 1) return;
   coro::system_entropy entropy;
   if (const auto now = node::examine(files_, entropy, node_); !now || now->roster.records.size() != 1) return;
-  note_("warning: --initial-cluster lists " + std::to_string(listed_members_) +
-        " members, but this node is a cluster of one and TAKES WRITES ALONE. The flag counts only at the first start. "
-        "Add the others with 'etcdctl member add'. To begin anew with all of them, remove the folder " +
-        file("member"));
+  note_(std::format("warning: --initial-cluster lists {} members, but this node is a cluster of one and TAKES WRITES "
+                    "ALONE. The flag counts only at the first start. Add the others with 'etcdctl member add'. To "
+                    "begin anew with all of them, remove the folder {}",
+                    listed_members_, file("member")));
 }
 
 } // namespace quorumd::daemon

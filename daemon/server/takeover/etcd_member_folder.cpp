@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <fcntl.h>
 #include <filesystem>
+#include <format>
 #include <span>
 #include <sstream>
 #include <string_view>
@@ -27,7 +28,7 @@ constexpr std::size_t pairing_bytes_max = 4096;
 std::string birth_of(const std::string& path) {
   struct statx s{};
   if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &s) != 0 || (s.stx_mask & STATX_BTIME) == 0) return "0";
-  return std::to_string(s.stx_btime.tv_sec) + '+' + std::to_string(s.stx_btime.tv_nsec);
+  return std::format("{}+{}", s.stx_btime.tv_sec, s.stx_btime.tv_nsec);
 }
 
 constexpr std::int64_t ns_per_second = 1'000'000'000;
@@ -125,7 +126,7 @@ storage::result<void> etcd_member_folder::look_at_database() {
                           "etcd is running there. Stop it first");
   auto reader = etcd_files::bolt_reader::open(**file);
   if (!reader) return reader.error();
-  version_ = "transaction " + std::to_string(reader->transaction()) + ", " + std::to_string(reader->bytes()) + " bytes";
+  version_ = std::format("transaction {}, {} bytes", reader->transaction(), reader->bytes());
   content_ = content::database;
   const auto note = [&](const etcd_files::bolt_reader::pair&) {
     content_ = content::placeholder;
@@ -175,7 +176,7 @@ storage::result<std::string> etcd_member_folder::fingerprint() {
     const auto got = (*file)->read(at, piece);
     if (!got) return got.error();
     crc = crc32c(std::span(piece).first(*got), crc);
-    if (*got < piece.size()) return version_ + ", crc32c " + std::to_string(crc);
+    if (*got < piece.size()) return std::format("{}, crc32c {}", version_, crc);
   }
 }
 

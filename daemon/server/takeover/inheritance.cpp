@@ -17,7 +17,7 @@ constexpr const char* was_removed =
     "and any import.db, and start with the settings that the command prints";
 
 storage::error not_inherited(const config::etcd_flags& flags, const std::string& why) {
-  return {storage::error_code::foreign, flags.data_dir(), "it has the data of an etcd, but " + why};
+  return {storage::error_code::foreign, flags.data_dir(), std::format("it has the data of an etcd, but {}", why)};
 }
 
 storage::result<void> inherit_members(etcd_files::etcd_directory d, config::etcd_flags& flags) {
@@ -31,8 +31,9 @@ storage::result<void> inherit_members(etcd_files::etcd_directory d, config::etcd
   const std::string name = flags.text("name", "default");
   std::string& known = d.members[d.self].name;
   if (d.members.size() > 1 && !known.empty() && known != name)
-    return not_inherited(flags, "the other members know this one as " + config::in_quotes(known) + ", not as " +
-                                    config::in_quotes(name) + ". Start it with that --name");
+    return not_inherited(flags,
+                         std::format("the other members know this one as {}, not as {}. Start it with that --name",
+                                     config::in_quotes(known), config::in_quotes(name)));
   if (d.members.size() == 1) known = name;
 
   const auto refuse = [&flags](std::string_view why) {
@@ -49,9 +50,10 @@ storage::result<void> inherit_members(etcd_files::etcd_directory d, config::etcd
     if (!names.insert(m.name).second)
       return refuse(std::format("two of its members have the name {}. Give each its own --name in etcd",
                                 config::in_quotes(m.name)));
-    for (const std::string& url : m.peer_urls) list += (list.empty() ? "" : ",") + m.name + '=' + url;
+    for (const std::string& url : m.peer_urls) list += std::format("{}{}={}", list.empty() ? "" : ",", m.name, url);
   }
-  flags.notes.push_back("the members are those in etcd's files, whatever --initial-cluster says: " + list);
+  flags.notes.push_back(
+      std::format("the members are those in etcd's files, whatever --initial-cluster says: {}", list));
   flags.values["initial-cluster"] = list;
   flags.values.erase("discovery-srv"); // etcd ignores it too once it has a log
   flags.unless_member.clear();
@@ -72,14 +74,15 @@ storage::result<void> inherit_from_member(storage::file_system& files, const etc
   if (!d) return d.error();
   const std::string import = storage::join(flags.data_dir(), "import.db");
   if (d->members.empty())
-    return not_inherited(flags, "its log is not in " + member.log_folder() +
-                                    ". Give etcd's --wal-dir. If the database is a snapshot, move it to " + import);
+    return not_inherited(
+        flags, std::format("its log is not in {}. Give etcd's --wal-dir. If the database is a snapshot, move it to {}",
+                           member.log_folder(), import));
   // The advice below needs a running etcd, and etcd does not serve as a removed member.
   if (!d->members.contains(d->self)) return not_inherited(flags, was_removed);
   if (d->was_led && d->members.size() > 1 && !flags.has("force-new-cluster"))
-    return not_inherited(flags, "other members may have later writes. Start etcd again, stop its writers, run 'etcdctl "
-                                "snapshot save', and put that one file on every member as " +
-                                    import);
+    return not_inherited(flags, std::format("other members may have later writes. Start etcd again, stop its writers, "
+                                            "run 'etcdctl snapshot save', and put that one file on every member as {}",
+                                            import));
   if (!d->lacking.empty())
     return not_inherited(flags, "its log has requests that its database may lack. Start etcd again, put one key, and "
                                 "stop etcd with SIGTERM");
@@ -103,11 +106,10 @@ storage::result<void> inherit_from_snapshot(storage::file_system& files, const e
     return why;
   }
   if (!d->lacking.empty())
-    return not_inherited(flags, "import.db lacks some of it: etcd has " + d->lacking +
-                                    ". Put a newer snapshot on every member as import.db. With all members stopped, "
-                                    "the file member/snap/db with the highest revision is one. To give up those "
-                                    "writes instead, " +
-                                    without_member);
+    return not_inherited(flags, std::format("import.db lacks some of it: etcd has {}. Put a newer snapshot on every "
+                                            "member as import.db. With all members stopped, the file member/snap/db "
+                                            "with the highest revision is one. To give up those writes instead, {}",
+                                            d->lacking, without_member));
   warn_of_v2(*d, flags);
   // A single etcd that the snapshot does not list is not its source. A package may have started it once.
   if (d->members.size() <= 1 && !d->copy_has_self) return {};

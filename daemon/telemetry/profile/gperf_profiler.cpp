@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <utility>
 
 namespace quorumd::profile {
@@ -41,7 +42,7 @@ class memory_file {
     if (fd_ >= 0) ::close(fd_);
   }
   [[nodiscard]] bool good() const { return fd_ >= 0; }
-  [[nodiscard]] std::string path() const { return "/proc/self/fd/" + std::to_string(fd_); }
+  [[nodiscard]] std::string path() const { return std::format("/proc/self/fd/{}", fd_); }
   /// The content, or slightly more than the maximum size of a profile.
   [[nodiscard]] std::string read() const {
     std::string out(client::profile_bytes_max + 1, '\0');
@@ -144,7 +145,7 @@ std::optional<std::string> gperf_profiler::begin(const void* who, client::profil
                                                  receiver done) {
   if (!built_in) return "this build has no profiler, because it has a sanitizer";
   if (what.length.count() < 1 || what.length > length_max)
-    return "a profile takes 1 to " + std::to_string(length_max.count()) + " seconds";
+    return std::format("a profile takes 1 to {} seconds", length_max.count());
   const void* nobody = nullptr;
   if (!who_.compare_exchange_strong(nobody, who)) return "another profile is in progress";
   over_.store(false);

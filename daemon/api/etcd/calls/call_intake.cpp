@@ -4,6 +4,7 @@
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
 #include "daemon/api/etcd/services/services.hpp"
 
+#include <format>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -123,12 +124,12 @@ std::optional<grpc_status> call_intake::admit(call& c) {
   const call_head& head = c.head;
   if (service_.options().only_health && head.what != method::health_check && head.what != method::status) {
     service_.watcher().too_many(service_.client());
-    return grpc_status{grpc_code::unavailable, std::string("etcdserver: ") + too_many_clients};
+    return grpc_status{grpc_code::unavailable, std::format("etcdserver: {}", too_many_clients)};
   }
   if (head.is_misdirected) return grpc_status{grpc_code::failed_precondition, misdirected_request};
   if (!head.encoding.empty())
     return grpc_status{grpc_code::unimplemented,
-                       "grpc: Decompressor is not installed for grpc-encoding \"" + head.encoding + "\""};
+                       std::format("grpc: Decompressor is not installed for grpc-encoding \"{}\"", head.encoding)};
   if (head.what == method::none) return grpc_status{grpc_code::unimplemented, unknown_call(head.path)};
   // etcdctl gives up its watch at this error, also during an election. So a watch waits for a while (watch_stream), and
   // so does the log-in that comes before it.

@@ -3,6 +3,7 @@
 #include "daemon/api/etcd/encoding/grpc_text.hpp"
 
 #include <algorithm>
+#include <format>
 #include <string>
 #include <utility>
 
@@ -40,9 +41,9 @@ std::optional<grpc_status> call_table::admit_lasting(call& c) {
   const std::size_t streams = service_.options().streams_max;
   if (lasting_ >= streams - std::max<std::size_t>(streams / 8, 1))
     return grpc_status{grpc_code::resource_exhausted,
-                       "etcdserver: this connection has " + std::to_string(lasting_) +
-                           " watches and other long calls, as many as limits.streams_per_connection_max "
-                           "allows; use another connection for more"};
+                       std::format("etcdserver: this connection has {} watches and other long calls, as many as "
+                                   "limits.streams_per_connection_max allows; use another connection for more",
+                                   lasting_)};
   if (service_.rights().guest().is_guest() &&
       service_.admission().available_in(service_.shared().watch_bytes) < call_bytes)
     return no_memory_for_guests();
@@ -67,9 +68,8 @@ std::optional<grpc_status> call_table::append(call& c, std::span<const std::byte
   const std::size_t most = message_bytes_max(service_.options()) + prefix_bytes;
   if (const std::size_t received = c.body.size() + bytes.size(); received > most) {
     drop_body(c);
-    return grpc_status{grpc_code::resource_exhausted, "grpc: received message larger than max (" +
-                                                          std::to_string(received) + " vs. " +
-                                                          std::to_string(most - prefix_bytes) + ")"};
+    return grpc_status{grpc_code::resource_exhausted, std::format("grpc: received message larger than max ({} vs. {})",
+                                                                  received, most - prefix_bytes)};
   }
   // Incomplete requests have a limit for each client, and one for all clients. Its puts leave room for its renewals.
   const bool is_renewal = renews(c.head.what);

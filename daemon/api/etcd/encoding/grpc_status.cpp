@@ -6,12 +6,13 @@
 #include "wire/uri/uri.hpp"
 
 #include <array>
+#include <format>
 
 namespace quorumd::api::etcd {
 namespace {
 
 grpc_status says(grpc_code code, std::string_view text) {
-  return {code, "etcdserver: " + std::string(text)};
+  return {code, std::format("etcdserver: {}", text)};
 }
 
 } // namespace
@@ -137,8 +138,8 @@ grpc_status range_too_large() {
 }
 
 grpc_status answer_too_large(std::uint64_t bytes) {
-  return {grpc_code::resource_exhausted, "grpc: trying to send message larger than max (" + std::to_string(bytes) +
-                                             " vs. " + std::to_string(answer_bytes_max) + ")"};
+  return {grpc_code::resource_exhausted,
+          std::format("grpc: trying to send message larger than max ({} vs. {})", bytes, answer_bytes_max)};
 }
 
 grpc_status lease_too_large() {

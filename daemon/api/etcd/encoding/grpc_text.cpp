@@ -4,6 +4,7 @@
 #include "daemon/api/etcd/calls/methods.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::api::etcd {
 
@@ -54,10 +55,10 @@ void drop_front(std::string& received, std::size_t bytes) {
 std::string unknown_call(std::string_view path) {
   const std::string_view name = path.starts_with('/') ? path.substr(1) : path;
   const std::size_t slash = name.rfind('/');
-  if (slash == std::string_view::npos) return "malformed method name: \"" + std::string(path) + "\"";
+  if (slash == std::string_view::npos) return std::format("malformed method name: \"{}\"", path);
   const std::string service(name.substr(0, slash));
-  if (unknown_of(path) == "service") return "unknown service " + service;
-  return "unknown method " + std::string(name.substr(slash + 1)) + " for service " + service;
+  if (unknown_of(path) == "service") return std::format("unknown service {}", service);
+  return std::format("unknown method {} for service {}", name.substr(slash + 1), service);
 }
 
 std::size_t write_serving(wire::byte_buffer& out, bool serving) {

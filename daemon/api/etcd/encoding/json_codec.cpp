@@ -11,6 +11,7 @@
 #include <google/protobuf/util/type_resolver.h>
 #include <google/protobuf/util/type_resolver_util.h>
 
+#include <format>
 #include <memory>
 
 namespace quorumd::api::etcd {
@@ -99,7 +100,7 @@ bool json_codec::take_objects(std::string& messages) {
       continue;
     }
     if (depth_ == 0 && c != '{') {
-      wrong_ = "invalid character '" + std::string(1, c) + "' looking for beginning of an object";
+      wrong_ = std::format("invalid character '{}' looking for beginning of an object", std::string(1, c));
       return false;
     }
     if (c == '"') in_string_ = true;

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <format>
 #include <vector>
 
 namespace quorumd::api::etcd {
@@ -86,7 +87,7 @@ class enumerator_finder {
     text_.append(part.data(), part.size());
     const gp::EnumDescriptor& e = *field()->enum_type();
     if (unknown_.empty() && !is_name_in(e, text_))
-      unknown_ = "unknown value \"" + text_ + "\" for enum " + gos_name_of(e);
+      unknown_ = std::format("unknown value \"{}\" for enum {}", text_, gos_name_of(e));
     text_.clear();
     return true;
   }

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <string>
 #include <utility>
@@ -69,7 +70,7 @@ void send_changed(const group_reply& reply, const client::member_change& c, cons
     return send_status(reply, {grpc_code::failed_precondition,
                                "etcdserver: can only promote a learner member which is in sync with leader"});
   if (a.error == wire::request_errc::refused)
-    return send_status(reply, {grpc_code::failed_precondition, "etcdserver: " + a.text});
+    return send_status(reply, {grpc_code::failed_precondition, std::format("etcdserver: {}", a.text)});
   if (a.error != wire::request_errc::none) return send_status(reply, status_of(a.error, a.text));
   if (c.action != client::member_action::add)
     return send_response(reply, members_response<pb::MembersResponse>(reply, a.reply));

@@ -4,6 +4,7 @@
 #include "daemon/kv/split_answer.hpp"
 
 #include <cstdint>
+#include <format>
 #include <memory>
 #include <string>
 #include <utility>
@@ -49,9 +50,9 @@ class large_write final : public long_call {
   /// The usual statuses tell a client that nothing was changed.
   [[nodiscard]] grpc_status explain(const grpc_status& s) const override {
     if (!applied_at_) return s;
-    return {grpc_code::unknown, "etcdserver: the request took effect at revision " +
-                                    std::to_string(applied_at_.value()) +
-                                    ", but its answer could not be read: " + s.text};
+    return {grpc_code::unknown,
+            std::format("etcdserver: the request took effect at revision {}, but its answer could not be read: {}",
+                        applied_at_.value(), s.text)};
   }
   [[nodiscard]] bool holds_slot() const override { return false; }
   void fail(const grpc_status& s) override { output_.finish(id_, s); }

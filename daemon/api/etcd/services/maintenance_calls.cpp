@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -92,9 +93,10 @@ void report_status(const cluster_admin& admin, const group_reply& reply, std::op
     r.mutable_downgradeinfo()->set_enabled(false);
   }
   if (row.leader == node_id()) r.add_errors("etcdserver: no leader");
-  if (!row.split.empty()) r.add_errors("etcdserver: " + row.split); // as CORRUPT, tools would delete a member's data
+  if (!row.split.empty())
+    r.add_errors(std::format("etcdserver: {}", row.split)); // as CORRUPT, tools would delete a member's data
   for (const cluster_admin::alarm& a : admin.alarms())
-    r.add_errors("memberID:" + std::to_string(a.member.value()) + " alarm:" + pb::AlarmType_Name(type_of(a)) + " ");
+    r.add_errors(std::format("memberID:{} alarm:{} ", a.member.value(), pb::AlarmType_Name(type_of(a))));
   send_response(reply, r);
 }
 

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <format>
 #include <memory>
 #include <span>
 #include <string>
@@ -101,7 +102,7 @@ class snapshot_call final : public multi_step_call {
       const piece_of_snapshot opened = piece_in(steps().answer());
       if (opened.handle != 0) co_return opened.handle;
       if (!opened.note.empty() && steps().the_service().loop().now() - began > snapshot_patience) {
-        fail({grpc_code::unavailable, "etcdserver: the member cannot take a snapshot: " + std::string(opened.note)});
+        fail({grpc_code::unavailable, std::format("etcdserver: the member cannot take a snapshot: {}", opened.note)});
         co_return 0;
       }
       wanted = log_index(opened.index);

@@ -8,6 +8,7 @@
 #include "daemon/node/keyspace/keyspace.hpp"
 
 #include <algorithm>
+#include <format>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,7 +26,7 @@ constexpr std::int64_t no_watch = -1;
 /// As etcd has it in a watch's cancel_reason.
 std::string reason_of(const kv::error& e) {
   const grpc_status s = status_of(e);
-  return std::string("rpc error: code = ") + code_name(static_cast<std::size_t>(s.code)) + " desc = " + s.text;
+  return std::format("rpc error: code = {} desc = {}", code_name(static_cast<std::size_t>(s.code)), s.text);
 }
 
 } // namespace
@@ -294,8 +295,8 @@ void watch_stream::cancel_too_large() {
   const std::int64_t id = turn_.whose();
   the_keyspace().watching().hub().cancel(watches_.find(id)->second.id);
   watches_.erase(id);
-  const std::string why = "etcdserver: the events of revision " + std::to_string(at.value()) +
-                          " are too large for one response: watch with fragments";
+  const std::string why = std::format(
+      "etcdserver: the events of revision {} are too large for one response: watch with fragments", at.value());
   respond({.revision = current(), .id = id, .canceled = true, .compact_revision = at.next().value(), .reason = why});
   end_turn();
 }

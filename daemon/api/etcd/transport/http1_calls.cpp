@@ -4,6 +4,7 @@
 #include "wire/uri/uri.hpp"
 
 #include <algorithm>
+#include <format>
 #include <string>
 #include <utility>
 #include <vector>
@@ -152,7 +153,7 @@ void http1_calls::end_text(const json_call& c, const std::optional<json_failure>
 /// The answer's status was sent already. The client notices the missing rest when the connection ends.
 void http1_calls::abort_text(const json_call& c, std::string_view why) {
   if (!is_open(c.id())) return;
-  service_.watcher().bad_client(service_.client(), "its answer ended early: " + std::string(why));
+  service_.watcher().bad_client(service_.client(), std::format("its answer ended early: {}", why));
   finish();
   exchange_.connection.abort();
 }

@@ -2,6 +2,7 @@
 
 #include "wire/uri/uri.hpp"
 
+#include <format>
 #include <utility>
 
 namespace quorumd::api::etcd {
@@ -135,7 +136,7 @@ void http1_connection::will_last(std::int32_t) {
 bool http1_connection::reject(unsigned status, std::string_view why) {
   http_.close_afterwards();
   if (!http_.has_head()) exchange_.cors_origin.clear(); // it belongs to the previous request
-  watcher().bad_client(remote(), "it broke the HTTP/1.1 protocol: " + std::string(why));
+  watcher().bad_client(remote(), std::format("it broke the HTTP/1.1 protocol: {}", why));
   if (calls_.is_open())
     calls_.reject(why);
   else

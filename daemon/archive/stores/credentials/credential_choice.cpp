@@ -5,6 +5,8 @@
 
 #include <absl/strings/ascii.h>
 
+#include <format>
+
 namespace quorumd::archive {
 
 namespace {
@@ -17,9 +19,9 @@ failure lack_of_credentials() {
 }
 
 failure unsupported_in_profile(const std::string& what) {
-  return misused("quorumd does not support " + what +
-                 ". Use a second profile with: credential_process = aws configure export-credentials --profile "
-                 "NAME --format process");
+  return misused(std::format("quorumd does not support {}. Use a second profile with: credential_process = aws "
+                             "configure export-credentials --profile NAME --format process",
+                             what));
 }
 
 result<credential_choice> choose_instance(const aws_settings& settings) {
@@ -81,8 +83,9 @@ result<credential_choice> choose_credentials(const aws_settings& settings, const
   const std::string profile = first_given({settings.variable("AWS_PROFILE"), "default"});
   if (profile != "default" && !settings.has_profile)
     return misused(
-        "AWS_PROFILE names the profile '" + profile + "', but no readable file has it. Check the name, " +
-        "AWS_CONFIG_FILE (default: ~/.aws/config) and AWS_SHARED_CREDENTIALS_FILE (default: ~/.aws/credentials)");
+        std::format("AWS_PROFILE names the profile '{}', but no readable file has it. Check the name, AWS_CONFIG_FILE "
+                    "(default: ~/.aws/config) and AWS_SHARED_CREDENTIALS_FILE (default: ~/.aws/credentials)",
+                    profile));
   const std::string token_file =
       first_given({settings.variable("AWS_WEB_IDENTITY_TOKEN_FILE"), settings.in_profile("web_identity_token_file")});
   if (!settings.in_profile("role_arn").empty()) {

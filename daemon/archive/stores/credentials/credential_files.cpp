@@ -5,6 +5,8 @@
 
 #include <absl/strings/ascii.h>
 
+#include <format>
+
 namespace quorumd::archive {
 
 coro::task<result<s3_credentials>> credential_files::read_keys() {
@@ -19,7 +21,8 @@ coro::task<result<std::string>> credential_files::read_token(std::string path) {
   const auto read = [&path] { return coro::read_text_file(path, std::size_t{64} * 1024); };
   const auto text = co_await coro::run_on(worker_, loop_, read);
   // The message omits the path, because a user may have put the token itself into the variable.
-  if (!text) co_return unavailable("cannot read the file with the role's token: " + text.error().message());
+  if (!text)
+    co_return unavailable(std::format("cannot read the file with the role's token: {}", text.error().message()));
   co_return std::string(absl::StripAsciiWhitespace(*text));
 }
 

@@ -5,6 +5,7 @@
 #include <array>
 #include <csignal>
 #include <fcntl.h>
+#include <format>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -78,7 +79,7 @@ class shell_child {
 };
 
 failure process_failure(const std::string& how) {
-  return unavailable("the profile's credential_process " + how + ". Run it by hand to see why");
+  return unavailable(std::format("the profile's credential_process {}. Run it by hand to see why", how));
 }
 
 } // namespace
@@ -86,13 +87,13 @@ failure process_failure(const std::string& how) {
 coro::task<result<s3_credentials>> credential_process::get() {
   shell_child child;
   if (const int failed = child.start(command_); failed != 0)
-    co_return process_failure("cannot start: " + std::generic_category().message(failed));
+    co_return process_failure(std::format("cannot start: {}", std::generic_category().message(failed)));
   const coro::time_point deadline = loop_.now() + timeout_;
   for (;;) {
     const std::optional<int> code = child.poll();
     if (child.output().size() > shell_child::output_bytes_max) co_return process_failure("prints more than 64 KiB");
     if (code == 0) break;
-    if (code) co_return process_failure("ends with exit code " + std::to_string(*code));
+    if (code) co_return process_failure(std::format("ends with exit code {}", *code));
     if (loop_.now() >= deadline) co_return process_failure("does not end within --timeout");
     // The pipe's end does not tell that the command has ended, because an agent that it starts may inherit the pipe.
     co_await loop_.timers().sleep_for(std::chrono::milliseconds(10));

@@ -6,6 +6,7 @@
 
 #include <absl/strings/ascii.h>
 #include <algorithm>
+#include <format>
 
 namespace quorumd::archive {
 
@@ -17,7 +18,7 @@ constexpr const char* metadata_name = "the instance metadata service";
 
 failure no_credentials_from(const char* service, const std::string& why,
                             std::optional<http_refusal> refusal = std::nullopt) {
-  return unavailable(std::string("no credentials from ") + service + ": " + why, std::move(refusal));
+  return unavailable(std::format("no credentials from {}: {}", service, why), std::move(refusal));
 }
 
 /// Renewals are rare, so the server would close an idle connection before the next one.
@@ -30,7 +31,7 @@ coro::task<result<http_response>> exchange_and_close(http_client* server, http_r
 result<std::string> body_from(const char* service, const result<http_response>& answer) {
   if (!answer) return no_credentials_from(service, answer.error().text, answer.error().refusal);
   if (answer->status != 200)
-    return no_credentials_from(service, "status " + std::to_string(answer->status),
+    return no_credentials_from(service, std::format("status {}", answer->status),
                                http_refusal{answer->status, "", answer->retry_after});
   return answer->body;
 }

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <format>
 
 namespace quorumd::cli {
 namespace {
@@ -49,7 +50,8 @@ result<tls::identity> ca_folder::authority() const {
   tls::identity ca;
   std::string wrong = tls::read_file(file("ca.crt"), ca.certificate);
   if (wrong.empty()) wrong = tls::read_file(file("ca.key"), ca.key);
-  if (!wrong.empty()) return file_outcome(wrong + ". 'quorumd cert ca' makes a CA; --dir says where it is").error();
+  if (!wrong.empty())
+    return file_outcome(std::format("{}. 'quorumd cert ca' makes a CA; --dir says where it is", wrong)).error();
   return ca;
 }
 
@@ -68,7 +70,7 @@ result<tls::identity> ca_folder::issue_for_user(const std::string& name, std::ui
 result<tls::identity> ca_folder::sign(const tls::subject& s) const {
   const std::string& name = s.common_name;
   if (name == "ca" || name.contains('/') || name.starts_with('.') || name.empty())
-    return usage(shown(name) + " cannot be the name of a file: choose another one");
+    return usage(std::format("{} cannot be the name of a file: choose another one", shown(name)));
   const auto ca = authority();
   if (ca.has_error()) return ca.error();
   auto made = tls::issue(*ca, s);
@@ -79,8 +81,8 @@ result<tls::identity> ca_folder::sign(const tls::subject& s) const {
 result<void> ca_folder::write(const std::string& name, const tls::identity& made) const {
   for (const std::string& path : {file(name + ".crt"), file(name + ".key")})
     if (!force_ && ::access(path.c_str(), F_OK) == 0)
-      return file_outcome(path + " exists: --force replaces it" +
-                          (name == "ca" ? ", and then no certificate of the old CA counts any more" : ""));
+      return file_outcome(std::format("{} exists: --force replaces it{}", path,
+                                      name == "ca" ? ", and then no certificate of the old CA counts any more" : ""));
   std::string wrong = made.key.empty() ? "" : tls::write_file(file(name + ".key"), made.key, true);
   if (wrong.empty()) wrong = tls::write_file(file(name + ".crt"), made.certificate, false);
   return file_outcome(wrong);
@@ -99,8 +101,9 @@ result<std::string> ca_folder::find(const std::string& name) const {
   // Each invitation leaves a certificate with another key, and only the member knows which one it has.
   const auto second = first_in(file(name + "-2.crt"));
   if (second.has_error() || second->subject != first->subject) return path;
-  return usage(shown(name) + " has several certificates here, such as " + name + ".crt and " + name +
-               "-2.crt. Name the file that it uses. An invited member has it in its data directory, as tls-member.crt");
+  return usage(std::format("{} has several certificates here, such as {}.crt and {}-2.crt. Name the file that it uses. "
+                           "An invited member has it in its data directory, as tls-member.crt",
+                           shown(name), name, name));
 }
 
 result<std::string> ca_folder::revocation_list() const {
@@ -121,11 +124,12 @@ result<std::pair<std::string, std::string>> ca_folder::renewed(const std::string
   const auto revoked = revocation_list();
   if (old.has_error() || revoked.has_error()) return (old.has_error() ? old : revoked).error();
   if (old->find("-----BEGIN") != old->rfind("-----BEGIN"))
-    return file_outcome(path +
-                        " has more than one certificate, or a key too. Put the certificate into a file of its own")
+    return file_outcome(
+               std::format("{} has more than one certificate, or a key too. Put the certificate into a file of its own",
+                           path))
         .error();
   const auto made = tls::renew(*ca, *old, *revoked, validity_of(days));
-  if (!made) return file_outcome(path + ": " + made.error().what()).error();
+  if (!made) return file_outcome(std::format("{}: {}", path, made.error().what())).error();
   return std::pair(*old, *made);
 }
 
@@ -152,8 +156,10 @@ result<void> ca_folder::revoke(const std::string& path, std::uint64_t days) cons
   const auto own = first_in(file("ca.crt"));
   if (own.has_error()) return own.error();
   if (named->key_fingerprint == own->key_fingerprint)
-    return usage(path + " is the CA's own certificate, and revoking it would shut out every member and user. Name a "
-                        "certificate that the CA has issued, or rotate the CA: see docs/operating/security.md");
+    return usage(
+        std::format("{} is the CA's own certificate, and revoking it would shut out every member and user. Name a "
+                    "certificate that the CA has issued, or rotate the CA: see docs/operating/security.md",
+                    path));
   std::vector<std::string> paths{path};
   std::error_code unread;
   for (const auto& entry : std::filesystem::directory_iterator(file("renewed"), unread)) {
@@ -163,12 +169,12 @@ result<void> ca_folder::revoke(const std::string& path, std::uint64_t days) cons
     if (facts->key_fingerprint == named->key_fingerprint) paths.push_back(entry.path());
   }
   if (unread && unread != std::errc::no_such_file_or_directory)
-    return file_outcome(file("renewed") + ": " + unread.message());
+    return file_outcome(std::format("{}: {}", file("renewed"), unread.message()));
   for (const std::string& one : paths) {
     const auto certificate = text_of_file(one);
     if (certificate.has_error()) return certificate.error();
     auto longer = tls::revoke(*ca, *certificate, *list, validity_of(days));
-    if (!longer) return file_outcome(one + ": " + longer.error().what());
+    if (!longer) return file_outcome(std::format("{}: {}", one, longer.error().what()));
     *list = std::move(*longer);
   }
   return file_outcome(tls::write_file(file("ca.crl"), *list, false));

@@ -88,7 +88,7 @@ result<std::string> read_jwt(const std::string& path) {
   std::string text = file ? *file : "";
   absl::StripAsciiWhitespace(&text);
   if (text.empty() || text.size() > bytes_max)
-    return usage("--jwt-file: " + shown(path) + " must hold one JWT of at most 4 KiB");
+    return usage(std::format("--jwt-file: {} must hold one JWT of at most 4 KiB", shown(path)));
   return text;
 }
 
@@ -137,8 +137,9 @@ result<void> find_user(const invocation& in, client::client_options& options, co
     // If authentication is off, no failed log-in shows that this line was meant as data.
     for (std::size_t i = 0; i != in.argument_count(); ++i)
       if ((in.argument(i) == "-" || in.argument(i) == "/dev/stdin") && !can_ask())
-        remark("the first line of standard input was taken as the password of " + shown(u.name) +
-               ". If it is data, set QUORUMD_PASSWORD and repeat the command");
+        remark(std::format("the first line of standard input was taken as the password of {}. If it is data, set "
+                           "QUORUMD_PASSWORD and repeat the command",
+                           shown(u.name)));
   }
   options.user = std::move(u.name);
   options.password = std::move(u.password);
@@ -176,8 +177,9 @@ result<way_to_cluster> find_way(const invocation& in, const char* protocol, cons
   way.options.connect_timeout = in.duration("dial-timeout", way.options.connect_timeout);
   const char* const of_etcdctl = variable("ETCDCTL_ENDPOINTS");
   if (of_etcdctl != nullptr && *of_etcdctl != '\0' && names_no_endpoint(in, variables))
-    remark("ETCDCTL_ENDPOINTS has no effect on quorumd, which asks " + way.options.endpoints.front().name() +
-           ". Set QUORUMD_ENDPOINT, or use --endpoint");
+    remark(std::format(
+        "ETCDCTL_ENDPOINTS has no effect on quorumd, which asks {}. Set QUORUMD_ENDPOINT, or use --endpoint",
+        way.options.endpoints.front().name()));
   if (const auto who = find_user(in, way.options, variable); who.has_error()) return who.error();
   return way;
 }

@@ -7,6 +7,8 @@
 
 #include <unistd.h>
 
+#include <format>
+
 namespace quorumd::cli {
 
 std::vector<option_spec> node_options() {
@@ -19,9 +21,10 @@ std::vector<option_spec> node_options() {
 result<settings_source> settings_of(const invocation& in, std::vector<std::string> set) {
   const std::string command(in.command().name);
   if (in.has("config") && in.has("data-dir"))
-    return usage(command +
-                 ": use either --config or --data-dir. To override the file's directory, use --set node.data_dir=D");
-  if (!in.has("config") && !in.has("data-dir")) return usage(command + ": --config FILE or --data-dir D is missing");
+    return usage(std::format(
+        "{}: use either --config or --data-dir. To override the file's directory, use --set node.data_dir=D", command));
+  if (!in.has("config") && !in.has("data-dir"))
+    return usage(std::format("{}: --config FILE or --data-dir D is missing", command));
   for (std::string& one : in.all("set")) set.push_back(std::move(one));
   if (in.has("name")) set.push_back("node.name=" + in.text("name"));
   if (in.has("join")) set.push_back("cluster.join=" + in.text("join"));

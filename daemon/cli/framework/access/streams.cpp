@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <optional>
 #include <span>
 
@@ -38,10 +39,10 @@ result<int> open_stream(const std::string& path, const std::string& name, bool w
   const std::optional<int> own = descriptor_of(path, writes ? STDOUT_FILENO : STDIN_FILENO);
   const int fd = own ? ::fcntl(*own, F_DUPFD_CLOEXEC, 0)
                      : ::open(path.c_str(), (writes ? O_WRONLY : O_RDONLY) | O_CLOEXEC | O_NOCTTY);
-  if (fd < 0) return usage(name + ": " + std::strerror(errno));
+  if (fd < 0) return usage(std::format("{}: {}", name, std::strerror(errno)));
   if (::isatty(fd) != 1) return fd;
   ::close(fd);
-  return usage(name + " is a terminal, and the data is binary. Use a pipe, or name a file");
+  return usage(std::format("{} is a terminal, and the data is binary. Use a pipe, or name a file", name));
 }
 
 /// Whether to repeat the call that has failed. Another program may have made the stream non-blocking.
@@ -53,7 +54,7 @@ bool is_ready_again(int fd, short events) {
 result<std::unique_ptr<storage::file>> spool(storage::file_system& files, int fd, const std::string& name) {
   const auto no_copy = [&](const storage::error& e) {
     return error(config::exit_code::disk,
-                 "cannot keep a copy of " + name + ": " + e.message() + ". Set TMPDIR to another directory");
+                 std::format("cannot keep a copy of {}: {}. Set TMPDIR to another directory", name, e.message()));
   };
   auto copy = etcd_files::scratch_file(files, temporary_directory());
   if (!copy) return no_copy(copy.error());
@@ -61,8 +62,8 @@ result<std::unique_ptr<storage::file>> spool(storage::file_system& files, int fd
   for (std::uint64_t at = 0;;) {
     const ssize_t got = ::read(fd, piece.data(), piece.size());
     if (got < 0 && is_ready_again(fd, POLLIN)) continue;
-    if (got < 0) return error(config::exit_code::disk, name + ": " + std::strerror(errno));
-    if (got == 0 && at == 0) return usage(name + " is empty");
+    if (got < 0) return error(config::exit_code::disk, std::format("{}: {}", name, std::strerror(errno)));
+    if (got == 0 && at == 0) return usage(std::format("{} is empty", name));
     if (got == 0) return std::move(*copy);
     const auto bytes = std::as_bytes(std::span(piece)).first(static_cast<std::size_t>(got));
     if (auto written = (*copy)->write(at, bytes); !written) return no_copy(written.error());
@@ -90,13 +91,13 @@ result<std::unique_ptr<etcd_files::snapshot_input>> open_seekable(storage::file_
 result<std::unique_ptr<storage::file>> masked_copy(storage::file_system& files, storage::file& encrypted,
                                                    const archive::age_keys& identities, const std::string& name) {
   const auto no_copy = [](const storage::error& e) {
-    return error(config::exit_code::disk, e.message() + ". Set TMPDIR to another directory");
+    return error(config::exit_code::disk, std::format("{}. Set TMPDIR to another directory", e.message()));
   };
   archive::masked_files masked(files);
   auto content = etcd_files::scratch_file(masked, temporary_directory());
   if (!content) return no_copy(content.error());
   if (const auto done = decrypt_file(encrypted, identities, **content); !done)
-    return error_of({done.error().is, name + ": " + done.error().text});
+    return error_of({done.error().is, std::format("{}: {}", name, done.error().text)});
   etcd_files::snapshot_input unpacking(masked, name, temporary_directory(), nullptr, std::move(*content));
   auto unpacked = unpacking.open(name, storage::file_system::mode::read);
   if (!unpacked) return error(daemon::exit_code_of(unpacked.error()), unpacked.error().message());
@@ -155,7 +156,7 @@ storage::result<void> output_stream::write(std::string_view bytes) {
     if (put < 0 && is_ready_again(fd_, POLLOUT)) continue;
     if (put < 0)
       return storage::error(storage::error_code::io, name_,
-                            std::string("the output is incomplete: ") + std::strerror(errno));
+                            std::format("the output is incomplete: {}", std::strerror(errno)));
     bytes.remove_prefix(static_cast<std::size_t>(put));
   }
   return {};
@@ -170,7 +171,7 @@ storage::result<void> output_stream::copy(storage::file& from) {
     if (auto written = write(piece); !written) return written;
   }
   if (::fsync(fd_) == 0 || errno == EINVAL || errno == EROFS) return {};
-  return storage::error(storage::error_code::io, name_, std::string("fsync: ") + std::strerror(errno));
+  return storage::error(storage::error_code::io, name_, std::format("fsync: {}", std::strerror(errno)));
 }
 
 } // namespace quorumd::cli

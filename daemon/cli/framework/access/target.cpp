@@ -9,6 +9,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -17,10 +18,10 @@ namespace {
 std::string mistake_in(std::string_view endpoint) {
   if (endpoint.empty()) return "an endpoint is empty. Expected HOST:PORT, or several with commas between";
   if (endpoint.starts_with("unix:") || endpoint.starts_with('/'))
-    return "for an admin socket, use --socket PATH instead of " + shown(endpoint);
+    return std::format("for an admin socket, use --socket PATH instead of {}", shown(endpoint));
   if (const auto scheme = endpoint.find("://"); scheme != std::string_view::npos && !endpoint.starts_with("http"))
-    return shown(endpoint.substr(0, scheme + 3)) + " is not supported. Expected HOST:PORT";
-  return "expected HOST:PORT, or several with commas between, and got " + shown(endpoint);
+    return std::format("{} is not supported. Expected HOST:PORT", shown(endpoint.substr(0, scheme + 3)));
+  return std::format("expected HOST:PORT, or several with commas between, and got {}", shown(endpoint));
 }
 
 bool is_yes(std::string_view text) {
@@ -47,7 +48,7 @@ std::filesystem::path contexts_file() {
 
 result<std::vector<client::client_endpoint>> parse_endpoints(std::string_view list, std::string_view source) {
   client::endpoint_list read = client::parse_endpoint_list(list);
-  if (read.wrong) return usage(std::string(source) + ": " + mistake_in(*read.wrong));
+  if (read.wrong) return usage(std::format("{}: {}", source, mistake_in(*read.wrong)));
   return std::move(read.endpoints);
 }
 
@@ -63,8 +64,8 @@ result<std::vector<client::client_endpoint>> find_endpoints(const invocation& in
   const std::string_view one = value(variables.one);
   const std::string_view many = value(variables.many);
   if (!one.empty() && !many.empty() && one != many)
-    return usage(std::string(endpoint_variable) + " and " + endpoints_variable +
-                 " have different values. Unset one of them");
+    return usage(
+        std::format("{} and {} have different values. Unset one of them", endpoint_variable, endpoints_variable));
   if (!one.empty()) return parse_endpoints(one, endpoint_variable);
   if (!many.empty()) return parse_endpoints(many, endpoints_variable);
   if (socket_exists) return std::vector<client::client_endpoint>{{{}, default_socket}};
@@ -96,14 +97,14 @@ result<std::shared_ptr<const tls::live_context>> find_tls(const invocation& in, 
                         (!in.is_off("insecure-skip-verify") && variables.insecure_skip_verify != nullptr &&
                          is_yes(variables.insecure_skip_verify));
   if (o.certificate.empty() != o.key.empty())
-    return usage("--cert and --key belong together: " + std::string(o.key.empty() ? "--key" : "--cert") +
-                 " (or its variable) is missing");
+    return usage(std::format("--cert and --key belong together: {} (or its variable) is missing",
+                             o.key.empty() ? "--key" : "--cert"));
   const bool wanted = https || insecure || !o.authorities.empty() || !o.certificate.empty();
   if (http || !wanted) return std::shared_ptr<const tls::live_context>();
   o.peer_certificate = insecure ? tls::demand::off : tls::demand::required;
   o.protocols = {protocol};
   auto read = tls::context::load(o);
-  if (!read) return usage("TLS: " + read.error().what());
+  if (!read) return usage(std::format("TLS: {}", read.error().what()));
   return std::shared_ptr<const tls::live_context>(std::make_shared<tls::live_context>(std::move(*read)));
 }
 
@@ -131,12 +132,12 @@ result<invocation> with_context(invocation in, remarks say) {
   if (!all->named.contains(name)) {
     std::string known;
     for (const auto& each : all->named) known += (known.empty() ? ". It has " : ", ") + each.first;
-    return usage(file.string() + " has no context " + shown(name) + known);
+    return usage(std::format("{} has no context {}{}", file.string(), shown(name), known));
   }
   config::client_contexts::options options = all->named.at(name);
   if (say == remarks::all && options.contains("password") &&
       (fs::status(file, unreadable).permissions() & fs::perms::others_read) != fs::perms::none)
-    remark("every user can read the password in " + file.string() + ". Run chmod 600 on it");
+    remark(std::format("every user can read the password in {}. Run chmod 600 on it", file.string()));
   if (in.has("user") || in.has("jwt") || in.has("jwt-file"))
     std::erase_if(options, [](const auto& o) { return o.first == "user" || o.first == "password"; });
   if (has_target) std::erase_if(options, [](const auto& o) { return o.first == "endpoint" || o.first == "socket"; });

@@ -104,7 +104,7 @@ std::vector<std::string_view> option_names(const command_spec* c) {
 }
 
 error in_command(const command_spec& c, const std::string& what) {
-  return usage(std::string(c.name) + ": " + what + " (see 'quorumd help " + std::string(c.name) + "')");
+  return usage(std::format("{}: {} (see 'quorumd help {}')", c.name, what, c.name));
 }
 
 /// `500ms`, or a number of seconds.
@@ -207,10 +207,11 @@ class parser {
     const auto of_letter =
         std::find_if(globals.begin(), globals.end(), [&](const auto& o) { return o.letter == word[1]; });
     if (word[1] != '-' && of_letter != globals.end()) return word.size() == 2 ? 2 : 1;
-    if (const std::string other = other_option(name); !other.empty()) return usage(shown(stem) + ": " + other);
+    if (const std::string other = other_option(name); !other.empty())
+      return usage(std::format("{}: {}", shown(stem), other));
     const auto names = option_names(nullptr);
-    return usage("unknown option " + shown(stem) + " before the subcommand" + suggestion(name, names, "--") +
-                 " (see 'quorumd help')");
+    return usage(std::format("unknown option {} before the subcommand{} (see 'quorumd help')", shown(stem),
+                             suggestion(name, names, "--")));
   }
 
   result<void> take_subcommand(std::size_t at, std::size_t from) {
@@ -286,13 +287,13 @@ class parser {
   result<void> take_option(invocation& out, const po::option& given) const {
     const std::string& name = given.string_key;
     const option_spec* const o = option_named(name);
-    if (o == nullptr) return in_command(*command_, "unknown option '--" + name + "'");
+    if (o == nullptr) return in_command(*command_, std::format("unknown option '--{}'", name));
     std::string text = given.value.empty() ? std::string() : given.value.front();
     std::optional<bool> is_on = true;
     if (const std::string before = "--" + name + "="; o->kind == option_kind::flag)
       for (const std::string& word : given.original_tokens)
         if (word.starts_with(before)) is_on = truth_in(word.substr(before.size()));
-    if (!is_on) return in_command(*command_, "--" + name + " expects true or false after '='");
+    if (!is_on) return in_command(*command_, std::format("--{} expects true or false after '='", name));
     const result<void> valid = check_value(*o, o->kind == option_kind::choice ? absl::AsciiStrToLower(text) : text);
     if (!valid) return in_command(*command_, valid.error().message());
     if (!applies(*o, command_->common) && find_option(command_->options, name) == nullptr) {
@@ -300,10 +301,10 @@ class parser {
       return {};
     }
     if (o->kind == option_kind::name && text.empty())
-      return in_command(*command_, "--" + std::string(o->name) + " is empty, as after an unset variable. Expected " +
-                                       std::string(o->value));
+      return in_command(*command_,
+                        std::format("--{} is empty, as after an unset variable. Expected {}", o->name, o->value));
     if ((out.has(o->name) || out.is_off(o->name)) && !o->repeated)
-      return in_command(*command_, "--" + std::string(o->name) + " is given twice");
+      return in_command(*command_, std::format("--{} is given twice", o->name));
     if (*is_on)
       out.options_[std::string(o->name)].push_back(o->kind == option_kind::choice ? absl::AsciiStrToLower(text) : text);
     else
@@ -314,8 +315,8 @@ class parser {
   /// Every command accepts all global options, because scripts for the first version pass them.
   std::string without_effect(const option_spec& o) const {
     const bool chooses_form = o.name == "output" && find_option(command_->options, "format") != nullptr;
-    return std::string(command_->name) + ": --" + std::string(o.name) + " has no effect" +
-           (chooses_form ? ". Use --format instead" : "");
+    return std::format("{}: --{} has no effect{}", command_->name, o.name,
+                       chooses_form ? ". Use --format instead" : "");
   }
 
   error explain(const po::error& e) const {
@@ -323,12 +324,13 @@ class parser {
       std::string name = unknown->get_option_name();
       name.erase(0, name.find_first_not_of('-'));
       if (const std::string other = other_option(name.substr(0, name.find('='))); !other.empty())
-        return in_command(*command_, shown(unknown->get_option_name()) + ": " + other);
+        return in_command(*command_, std::format("{}: {}", shown(unknown->get_option_name()), other));
       const auto names = option_names(command_);
-      return in_command(
-          *command_,
-          "unknown option " + shown(unknown->get_option_name()) + suggestion(name, names, "--") +
-              (unknown->get_option_name().starts_with("--") ? "" : ". If it is an argument, write '--' before it"));
+      return in_command(*command_, std::format("unknown option {}{}{}", shown(unknown->get_option_name()),
+                                               suggestion(name, names, "--"),
+                                               unknown->get_option_name().starts_with("--")
+                                                   ? ""
+                                                   : ". If it is an argument, write '--' before it"));
     }
     return in_command(*command_, e.what());
   }
@@ -338,12 +340,12 @@ class parser {
     const std::size_t given = out.arguments_.size();
     const bool any_number = !wanted.empty() && wanted.back().repeated;
     if (given > wanted.size() && !any_number)
-      return in_command(*command_, shown(out.arguments_[wanted.size()]) + " is one argument too many" +
-                                       (find_option(command_->options, "range-end") != nullptr
-                                            ? ". For a range of keys, use KEY --range-end END"
-                                            : ""));
+      return in_command(*command_, std::format("{} is one argument too many{}", shown(out.arguments_[wanted.size()]),
+                                               find_option(command_->options, "range-end") != nullptr
+                                                   ? ". For a range of keys, use KEY --range-end END"
+                                                   : ""));
     for (std::size_t i = given; i < wanted.size(); ++i)
-      if (!wanted[i].optional) return in_command(*command_, std::string(wanted[i].name) + " is missing");
+      if (!wanted[i].optional) return in_command(*command_, std::format("{} is missing", wanted[i].name));
     if (out.has("endpoint") && out.has("socket"))
       return in_command(*command_, "--endpoint and --socket cannot be combined");
     return parsed(std::move(out));
@@ -373,8 +375,9 @@ result<const command_spec*> find_command(std::span<const command_spec> commands,
     if (c.name == word) return &c;
     names.push_back(c.name);
   }
-  if (const std::string other = other_command(word); !other.empty()) return usage(shown(word) + ": " + other);
-  return usage(shown(word) + " is not a subcommand" + suggestion(word, names) + " (see 'quorumd help')");
+  if (const std::string other = other_command(word); !other.empty())
+    return usage(std::format("{}: {}", shown(word), other));
+  return usage(std::format("{} is not a subcommand{} (see 'quorumd help')", shown(word), suggestion(word, names)));
 }
 
 std::string invocation::text(std::string_view option, std::string_view otherwise) const {
@@ -409,7 +412,7 @@ std::string suggestion(std::string_view word, std::span<const std::string_view> 
     nearest = name;
   }
   if (nearest.empty() || least >= nearest.size()) return {};
-  return ", did you mean '" + std::string(prefix) + std::string(nearest) + "'?";
+  return std::format(", did you mean '{}{}'?", prefix, nearest);
 }
 
 error no_such_action(const command_spec& command, std::string_view word) {
@@ -419,8 +422,8 @@ error no_such_action(const command_spec& command, std::string_view word) {
     if (i != 0) all += i + 1 == words.size() ? " or " : ", ";
     all += words[i];
   }
-  return usage(std::string(command.name) + ": expected " + all + ", and got " + shown(word) + suggestion(word, words) +
-               " (see 'quorumd help " + std::string(command.name) + "')");
+  return usage(std::format("{}: expected {}, and got {}{} (see 'quorumd help {}')", command.name, all, shown(word),
+                           suggestion(word, words), command.name));
 }
 
 std::optional<bool> truth_in(std::string_view text) {

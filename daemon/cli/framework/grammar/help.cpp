@@ -4,13 +4,14 @@
 #include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
 namespace {
 
 std::string grammar(const option_spec& o) {
-  std::string out = o.letter == '\0' ? "" : std::string("-") + o.letter + ", ";
+  std::string out = o.letter == '\0' ? "" : std::format("-{}, ", o.letter);
   out += "--";
   out += o.name;
   if (!o.value.empty()) {
@@ -60,7 +61,7 @@ int run_help(const invocation& in) {
 } // namespace
 
 std::string usage_line(const command_spec& c) {
-  std::string out = "quorumd " + std::string(c.name);
+  std::string out = std::format("quorumd {}", c.name);
   if (!c.options.empty()) out += " [OPTION…]";
   for (const auto& a : c.arguments) {
     const std::string name = std::string(a.name) + (a.repeated ? "…" : "");
@@ -88,7 +89,7 @@ std::string overview(std::span<const command_spec> commands) {
 }
 
 std::string help_text(const command_spec& c) {
-  std::string out = "usage: " + usage_line(c) + "\n\n";
+  std::string out = std::format("usage: {}\n\n", usage_line(c));
   out += c.summary;
   out += '\n';
   if (!c.details.empty()) {

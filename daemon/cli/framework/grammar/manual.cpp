@@ -5,6 +5,7 @@
 
 #include <absl/strings/ascii.h>
 
+#include <format>
 #include <string_view>
 
 namespace quorumd::cli {
@@ -60,17 +61,18 @@ void append_text(std::string& out, std::string_view text) {
 void append_man_options(std::string& out, std::span<const option_spec> options) {
   for (const auto& o : options) {
     out += ".TP\n";
-    if (o.letter != '\0') out += std::string("\\fB\\-") + o.letter + "\\fR, ";
+    if (o.letter != '\0') out += std::format("\\fB\\-{}\\fR, ", o.letter);
     out += "\\fB\\-\\-" + inline_text(o.name) + "\\fR";
-    if (!o.value.empty()) out += " \\fI" + inline_text(o.value) + "\\fR";
+    if (!o.value.empty()) out += std::format(" \\fI{}\\fR", inline_text(o.value));
     out += "\n\\&" + inline_text(o.help) + ".\n";
   }
 }
 
 std::string heading(std::string_view name, int section) {
-  return ".\\\" Made from the program's own tables by 'quorumd help --man'.\n.TH " +
-         absl::AsciiStrToUpper(std::string(name)) + " " + std::to_string(section) + " \"\" \"quorumd " +
-         version::number() + "\" \"quorumd\"\n.SH NAME\n" + inline_text(name);
+  return std::format(".\\\" Made from the program's own tables by 'quorumd help --man'.\n.TH {} {} \"\" \"quorumd {}\" "
+                     "\"quorumd\"\n.SH NAME\n"
+                     "{}",
+                     absl::AsciiStrToUpper(std::string(name)), section, version::number(), inline_text(name));
 }
 
 constexpr std::string_view endings = R"(.SH EXIT STATUS
@@ -111,14 +113,14 @@ a key of the configuration, such as QUORUMD_LISTEN_CLIENT for listen.client.
 } // namespace
 
 std::string overview_manual(std::span<const command_spec> commands) {
-  std::string out = heading("quorumd", 1) + " \\- a replicated, linearizable key\\-value store\n";
+  std::string out = std::format("{} \\- a replicated, linearizable key\\-value store\n", heading("quorumd", 1));
   out += ".SH SYNOPSIS\n.B quorumd\n[\\fIOPTION\\fR...] \\fICOMMAND\\fR [\\fIOPTION\\fR...] [\\fIARGUMENT\\fR...]\n";
   out += ".SH DESCRIPTION\n";
   out += "One program: a node of the cluster (\\fBquorumd serve\\fR) and the commands that talk to it.\n";
   out += ".SH COMMANDS\n";
   for (const auto& c : commands)
-    out += ".TP\n\\fB" + inline_text(c.name) + "\\fR\n\\&" + inline_text(c.summary) + "; see \\fBquorumd\\-" +
-           inline_text(c.name) + "\\fR(1).\n";
+    out += std::format(".TP\n\\fB{}\\fR\n\\&{}; see \\fBquorumd\\-{}\\fR(1).\n", inline_text(c.name),
+                       inline_text(c.summary), inline_text(c.name));
   out += ".SH OPTIONS\nThese stand before or after the command.\n";
   append_man_options(out, global_options());
   out += ".PP\nWithout \\-\\-endpoint and \\-\\-socket, a command asks QUORUMD_ENDPOINT, then the socket "
@@ -132,8 +134,8 @@ std::string overview_manual(std::span<const command_spec> commands) {
 }
 
 std::string command_manual(const command_spec& c) {
-  std::string out = heading("quorumd-" + std::string(c.name), 1) + " \\- " + inline_text(c.summary) + "\n";
-  out += ".SH SYNOPSIS\n\\fB" + inline_text(usage_line(c)) + "\\fR\n.SH DESCRIPTION\n";
+  std::string out = std::format("{} \\- {}\n", heading("quorumd-" + std::string(c.name), 1), inline_text(c.summary));
+  out += std::format(".SH SYNOPSIS\n\\fB{}\\fR\n.SH DESCRIPTION\n", inline_text(usage_line(c)));
   append_text(out, c.details.empty() ? c.summary : c.details);
   out += ".SH OPTIONS\n";
   append_man_options(out, c.options);
@@ -145,16 +147,16 @@ std::string command_manual(const command_spec& c) {
 }
 
 std::string configuration_manual() {
-  std::string out = heading("quorumd.yaml", 5) + " \\- the configuration of quorumd\n";
+  std::string out = std::format("{} \\- the configuration of quorumd\n", heading("quorumd.yaml", 5));
   out +=
       ".SH DESCRIPTION\nA YAML file for \\fBquorumd serve \\-\\-config\\fR. \\fBquorumd check\\-config\\fR reports "
       "all its mistakes at once. This page writes keys with a dot; the file nests them. Environment variables such as "
       "QUORUMD_LISTEN_CLIENT (for listen.client) override the file, and \\-\\-set KEY=VALUE overrides both.\n.SH "
       "KEYS\n";
   for (const auto& k : config::describe_keys()) {
-    out += ".TP\n\\fB" + inline_text(k.path) + "\\fR (" + inline_text(k.type);
+    out += std::format(".TP\n\\fB{}\\fR ({}", inline_text(k.path), inline_text(k.type));
     if (!k.range.empty()) out += ": " + inline_text(k.range);
-    out += k.required ? "; required" : "; default " + inline_text(k.default_text);
+    out += k.required ? "; required" : std::format("; default {}", inline_text(k.default_text));
     out += ")\n\\&" + inline_text(k.meaning) + ".\n";
   }
   out += ".SH SEE ALSO\n.BR quorumd (1),\n.BR quorumd\\-serve (1),\n.BR quorumd\\-check\\-config (1)\n";

@@ -5,6 +5,8 @@
 #include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/server/version/libraries.hpp"
 
+#include <format>
+
 namespace quorumd::cli {
 namespace {
 
@@ -23,7 +25,7 @@ std::string versions_as_json() {
 std::string versions_as_text() {
   std::string out = version_text() + "\n";
   for (const version::library& l : version::libraries()) {
-    out += "  " + l.name + " " + l.version;
+    out += std::format("  {} {}", l.name, l.version);
     if (l.is_system) out += *l.is_system ? " (system)" : " (built in)";
     out += '\n';
   }
@@ -37,7 +39,7 @@ int run_version(const invocation& in) {
 } // namespace
 
 std::string version_text() {
-  return std::string("quorumd ") + version::number() + " (commit " + version::commit() + ")";
+  return std::format("quorumd {} (commit {})", version::number(), version::commit());
 }
 
 command_spec version_command() {

@@ -7,13 +7,14 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdint>
+#include <format>
 #include <numeric>
 
 namespace quorumd::cli {
 namespace {
 
 error bad_escape(std::size_t at, const std::string& what) {
-  return usage("column " + std::to_string(at + 1) + ": " + what);
+  return usage(std::format("column {}: {}", at + 1, what));
 }
 
 } // namespace

@@ -9,6 +9,7 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -106,9 +107,10 @@ class pair_handler {
     base64_ = name.ends_with(suffix);
     if (base64_) name.resize(name.size() - suffix.size());
     if (name != "key" && name != "value")
-      return fail(ec, "the member " + shown(name) + " is unknown: expected key, value, key_base64 or value_base64");
+      return fail(
+          ec, std::format("the member {} is unknown: expected key, value, key_base64 or value_base64", shown(name)));
     slot_ = name == "key" ? &key_ : &value_;
-    return !*slot_ || fail(ec, "the " + name + " is given twice");
+    return !*slot_ || fail(ec, std::format("the {} is given twice", name));
   }
 
   bool inside_ = false;
@@ -226,13 +228,11 @@ result<json_pair> parse_json_pair(std::string_view line) {
   json::error_code ec;
   constexpr bool more_follows = false;
   const std::size_t taken = parser.write_some(more_follows, line.data(), line.size(), ec);
-  const auto wrong = [&](const std::string& what) {
-    return usage("column " + std::to_string(taken + 1) + ": " + what);
-  };
+  const auto wrong = [&](const std::string& what) { return usage(std::format("column {}: {}", taken + 1, what)); };
   if (!parser.handler().reason().empty()) return wrong(parser.handler().reason());
   if (ec && !is_utf8(line)) return wrong("this is not UTF-8: use the member's _base64 form");
   if (ec && !parser.handler().inside()) return wrong("expected an object: {\"key\": …, \"value\": …}");
-  if (ec) return wrong("this is not JSON: " + ec.message());
+  if (ec) return wrong(std::format("this is not JSON: {}", ec.message()));
   if (taken != line.size()) return wrong("expected the end of the line after the object");
   return parser.handler().take();
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <format>
 
 namespace quorumd::cli {
 namespace {
@@ -56,13 +57,13 @@ named_user parse_user(std::string_view text) {
 }
 
 result<std::string> read_password(std::string_view of) {
-  std::string password = read_silently("Password of " + shown(of) + ": ");
+  std::string password = read_silently(std::format("Password of {}: ", shown(of)));
   if (password.size() > password_bytes_max)
-    return usage("the password of " + shown(of) + " is longer than " + grouped(password_bytes_max) + " bytes");
+    return usage(std::format("the password of {} is longer than {} bytes", shown(of), grouped(password_bytes_max)));
   if (password.empty())
-    return usage("the password of " + shown(of) +
-                 " is missing: write NAME:PASSWORD, set QUORUMD_PASSWORD, or give it on standard input if nothing else "
-                 "comes there");
+    return usage(std::format("the password of {} is missing: write NAME:PASSWORD, set QUORUMD_PASSWORD, or give it on "
+                             "standard input if nothing else comes there",
+                             shown(of)));
   return password;
 }
 

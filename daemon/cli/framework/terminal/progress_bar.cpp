@@ -50,8 +50,8 @@ void progress_bar::update(double share, std::uint64_t count, coro::time_point no
 
 std::string progress_bar::render(std::string_view what, double share, std::uint64_t count, double per_second,
                                  std::size_t columns) {
-  std::string words = grouped(count) + " " + std::string(what) + "  " +
-                      grouped(static_cast<std::uint64_t>(std::max(per_second, 0.0))) + "/s";
+  std::string words =
+      std::format("{} {}  {}/s", grouped(count), what, grouped(static_cast<std::uint64_t>(std::max(per_second, 0.0))));
   if (share >= 0) {
     share = std::min(share, 1.0);
     words.insert(0, std::format("{:3.0f}%  ", share * 100));
@@ -59,7 +59,7 @@ std::string progress_bar::render(std::string_view what, double share, std::uint6
     const std::size_t cells = std::min(room, bar_cells_max);
     if (cells >= bar_cells_min) {
       const auto full = static_cast<std::size_t>(share * static_cast<double>(cells));
-      words.insert(0, "[" + std::string(full, '#') + std::string(cells - full, '.') + "] ");
+      words.insert(0, std::format("[{}{}] ", std::string(full, '#'), std::string(cells - full, '.')));
     }
   }
   if (words.size() > columns) words.resize(columns);

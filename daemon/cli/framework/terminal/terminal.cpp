@@ -14,6 +14,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -37,7 +38,7 @@ bool print_part(std::string_view text, int& print_code) {
       print_code = config::exit_code::ok;
       return false;
     }
-    complain(std::string("cannot write to standard output: ") + std::strerror(errno));
+    complain(std::format("cannot write to standard output: {}", std::strerror(errno)));
     print_code = config::exit_code::unavailable;
     return false;
   }
@@ -72,7 +73,7 @@ void write_message(std::string line) {
 
 void complain(std::string_view message) {
   if (messages_are_logged) return telemetry::critical("start_failed", "{error}", without_secret_keys(message));
-  if (!messages_are_json) return write_message("quorumd: " + phrases::plain_line(message));
+  if (!messages_are_json) return write_message(std::format("quorumd: {}", phrases::plain_line(message)));
   write_message(json_writer().begin_object().text("error", message).end_object().take());
 }
 
@@ -90,7 +91,7 @@ int complain(const error& e) {
 
 void remark(std::string_view message) {
   if (messages_are_logged) return telemetry::warn("start_note", "{detail}", without_secret_keys(message));
-  if (!messages_are_json) return write_message("quorumd: note: " + phrases::plain_line(message));
+  if (!messages_are_json) return write_message(std::format("quorumd: note: {}", phrases::plain_line(message)));
   write_message(json_writer().begin_object().text("note", message).end_object().take());
 }
 
@@ -125,7 +126,7 @@ result<std::string> read_input_piece() {
   for (;;) {
     const ssize_t n = ::read(STDIN_FILENO, buffer.data(), buffer.size());
     if (n >= 0) return std::string(buffer.data(), static_cast<std::size_t>(n));
-    if (errno != EINTR) return usage(std::string("cannot read standard input: ") + std::strerror(errno));
+    if (errno != EINTR) return usage(std::format("cannot read standard input: {}", std::strerror(errno)));
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include <absl/time/time.h>
 #include <algorithm>
+#include <format>
 
 namespace quorumd::cli {
 
@@ -19,8 +20,9 @@ result<std::uint64_t> parse_past_time(const std::string& text, std::uint64_t now
         at < absl::FromUnixSeconds(UINT32_MAX))
       return static_cast<std::uint64_t>(absl::ToUnixSeconds(at)) * 1000;
   }
-  return usage(shown(text) + " is no time. Expected an age such as 10m, or a time with its zone, such as " +
-               coro::utc_text(now_ms) + " or 2027-01-31T18:00:00+01:00");
+  return usage(std::format(
+      "{} is no time. Expected an age such as 10m, or a time with its zone, such as {} or 2027-01-31T18:00:00+01:00",
+      shown(text), coro::utc_text(now_ms)));
 }
 
 std::string span_text(const kv::time_span& s) {

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <format>
 #include <map>
 
 namespace quorumd::cli {
@@ -21,8 +22,9 @@ std::string group_leaders(std::span<const client::status_row> rows) {
     led[leader != nullptr ? escaped_text(leader->name) : "no member"].push_back(std::to_string(n));
   }
   std::string line;
-  for (const auto& [name, numbers] : led) line += (line.empty() ? "" : "; ") + name + " leads " + listed(numbers);
-  return std::to_string(groups) + " groups: " + line;
+  for (const auto& [name, numbers] : led)
+    line += std::format("{}{} leads {}", line.empty() ? "" : "; ", name, listed(numbers));
+  return std::format("{} groups: {}", groups, line);
 }
 
 void append_groups(json_writer& w, const client::status_row& r) {

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <format>
 #include <map>
 #include <utility>
 
@@ -19,36 +20,39 @@ constexpr std::size_t hash_digits_shown = 12;
 std::string usage_line(const client::hotstuff_report& h) {
   std::string line;
   for (const client::seat_row& s : h.seats)
-    line += (line.empty() ? "usage: " : ", ") + escaped_text(s.name) + " " + health::usage_of(s);
-  return h.unowned_bytes == 0 ? line
-                              : line + "; " + size_text(static_cast<double>(h.unowned_bytes)) + " count for no member";
+    line += std::format("{}{} {}", line.empty() ? "usage: " : ", ", escaped_text(s.name), health::usage_of(s));
+  return h.unowned_bytes == 0
+             ? line
+             : std::format("{}; {} count for no member", line, size_text(static_cast<double>(h.unowned_bytes)));
 }
 
 } // namespace
 
 std::vector<std::string> hotstuff_lines(const client::hotstuff_report& h) {
-  std::vector<std::string> lines{
-      "epoch " + std::to_string(h.epoch) + ", view " + std::to_string(h.view) + ", " + counted(h.height, "block") +
-      ", timeout " + config::format_duration(std::chrono::milliseconds(h.timeout_ms)) + ", charter " +
-      std::to_string(h.serial) + " (" + escaped_text(h.charter.substr(0, hash_digits_shown)) + ")"};
+  std::vector<std::string> lines{std::format("epoch {}, view {}, {}, timeout {}, charter {} ({})", h.epoch, h.view,
+                                             counted(h.height, "block"),
+                                             config::format_duration(std::chrono::milliseconds(h.timeout_ms)), h.serial,
+                                             escaped_text(h.charter.substr(0, hash_digits_shown)))};
   std::string weights;
   std::map<std::string, std::pair<std::vector<std::string>, std::uint64_t>> approvals;
   for (const client::seat_row& s : h.seats) {
-    weights += (weights.empty() ? "weights: " : ", ") + escaped_text(s.name) + " " + std::to_string(s.weight);
+    weights += std::format("{}{} {}", weights.empty() ? "weights: " : ", ", escaped_text(s.name), s.weight);
     if (s.approves.empty()) continue;
     approvals[s.approves].first.push_back(escaped_text(s.name));
     approvals[s.approves].second += s.weight;
   }
   const std::string quorum = std::to_string(h.total() * 2 / 3 + 1);
-  weights += "; a quorum is " + quorum + " of " + std::to_string(h.total());
-  if (h.next_row_ms != 0) weights += "; next row at " + coro::utc_text(h.next_row_ms, coro::time_form::readable);
+  weights += std::format("; a quorum is {} of {}", quorum, h.total());
+  if (h.next_row_ms != 0)
+    weights += std::format("; next row at {}", coro::utc_text(h.next_row_ms, coro::time_form::readable));
   lines.push_back(std::move(weights));
   if (h.counts_usage) lines.push_back(usage_line(h));
   for (const auto& [hash, by] : approvals)
-    lines.push_back("charter " + std::to_string(h.serial + 1) + " (" + escaped_text(hash.substr(0, hash_digits_shown)) +
-                    ") is approved by " + listed(by.first) + ": weight " + std::to_string(by.second) +
-                    (3 * by.second > 2 * h.total() ? ". It takes effect once a quorum of its weights can vote"
-                                                   : ", and it needs " + quorum));
+    lines.push_back(std::format("charter {} ({}) is approved by {}: weight {}{}", h.serial + 1,
+                                escaped_text(hash.substr(0, hash_digits_shown)), listed(by.first), by.second,
+                                3 * by.second > 2 * h.total()
+                                    ? ". It takes effect once a quorum of its weights can vote"
+                                    : std::format(", and it needs {}", quorum)));
   return lines;
 }
 

@@ -6,6 +6,7 @@
 #include "daemon/health/rows.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::cli {
@@ -42,7 +43,7 @@ coro::task<sights> fleet::look() {
     if (only_.empty() || row.name == only_) all.push_back({.row = row, .metrics = {}, .error = row.error});
   if (all.empty())
     co_return client::call_error(wire::request_errc::invalid, session_.client.endpoint(),
-                                 "the cluster has no member " + shown(only_));
+                                 std::format("the cluster has no member {}", shown(only_)));
   coro::task_group asking(session_.loop);
   for (node_sight& n : all)
     if (n.error.empty()) asking.spawn(ask(&n));
@@ -66,7 +67,7 @@ coro::task<void> fleet::ask(node_sight* n) {
   if (m != nullptr && m->node == n->row.name)
     n->metrics = *m;
   else
-    n->error = "another node answered at " + n->row.address;
+    n->error = std::format("another node answered at {}", n->row.address);
 }
 
 coro::task<boost::system::result<std::vector<member_answer>, client::call_error>> fleet::ask_each(question q) {

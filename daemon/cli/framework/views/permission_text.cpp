@@ -4,6 +4,8 @@
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/key_ranges.hpp"
 
+#include <format>
+
 namespace quorumd::cli {
 
 const char* name_of(kv::permission_type t) {
@@ -13,9 +15,9 @@ const char* name_of(kv::permission_type t) {
 std::string range_text(const kv::permission& p) {
   std::string key = escaped_text(p.key);
   if (p.range_end.empty()) return key;
-  if (p.range_end == kv::no_end) return p.key == kv::no_end ? "every key" : "every key from " + key + " on";
-  if (p.range_end == kv::prefix_end(p.key)) return "every key that begins with " + key;
-  return "every key from " + key + " up to, and without, " + escaped_text(p.range_end);
+  if (p.range_end == kv::no_end) return p.key == kv::no_end ? "every key" : std::format("every key from {} on", key);
+  if (p.range_end == kv::prefix_end(p.key)) return std::format("every key that begins with {}", key);
+  return std::format("every key from {} up to, and without, {}", key, escaped_text(p.range_end));
 }
 
 } // namespace quorumd::cli

@@ -6,6 +6,7 @@
 #include "daemon/cli/framework/terminal/terminal.hpp"
 
 #include <algorithm>
+#include <format>
 #include <span>
 #include <vector>
 
@@ -23,7 +24,7 @@ void append_names(std::string& out, const node::roster& r, std::span<const node_
 }
 
 std::string exact_bytes(std::uint64_t bytes) {
-  return grouped(bytes) + " bytes";
+  return std::format("{} bytes", grouped(bytes));
 }
 
 } // namespace
@@ -49,9 +50,10 @@ void append_members(json_writer& w, const node::roster& r) {
 
 void warn_of_locked_out(const std::vector<std::string>& users) {
   if (users.empty()) return;
-  const std::string others = users.size() == 1 ? "" : " and of " + grouped(users.size() - 1) + " more";
-  remark("etcd cannot compare the password of " + shown(users.front()) + others +
-         ". Before you move to etcd, set auth.bcrypt_cost=10 and set the passwords again");
+  const std::string others = users.size() == 1 ? "" : std::format(" and of {} more", grouped(users.size() - 1));
+  remark(std::format("etcd cannot compare the password of {}{}. Before you move to etcd, set auth.bcrypt_cost=10 and "
+                     "set the passwords again",
+                     shown(users.front()), others));
 }
 
 std::string snapshot_text(const std::string& path, const node::snapshot_contents& c) {
@@ -59,27 +61,28 @@ std::string snapshot_text(const std::string& path, const node::snapshot_contents
   if (c.etcd) {
     lines.push_back({"format", c.etcd->has_digest ? "etcd's, with its digest"
                                                   : "etcd's, without a digest: damaged values go unnoticed"});
-    lines.push_back({"for etcdctl", "hash " + hex64(c.etcd->hash).substr(8) + ", revision " +
-                                        grouped(c.etcd->revision) + ", total keys " + grouped(c.etcd->pairs)});
+    lines.push_back({"for etcdctl", std::format("hash {}, revision {}, total keys {}", hex64(c.etcd->hash).substr(8),
+                                                grouped(c.etcd->revision), grouped(c.etcd->pairs))});
   }
-  if (c.info.cluster) lines.push_back({"cluster", "number " + hex64(c.info.cluster.value())});
+  if (c.info.cluster) lines.push_back({"cluster", std::format("number {}", hex64(c.info.cluster.value()))});
   if (c.info.created_unix_ms != 0) lines.push_back({"created", coro::utc_text(c.info.created_unix_ms)});
   lines.push_back({"members", c.roster.index ? members_text(c.roster) : "as their configuration files list them"});
-  lines.push_back({"entry", grouped(c.info.mark.index.value()) + ", of term " + grouped(c.info.mark.term.value())});
-  const bool history = c.compacted < c.current;
   lines.push_back(
-      {"revision", grouped(c.current.value()) +
-                       (history ? ", with history from " + grouped(std::max<std::uint64_t>(c.compacted.value(), 1))
-                                : ", without history")});
-  lines.push_back({"keys", grouped(c.keys) + ", " + exact_bytes(c.bytes) + " with their values"});
-  lines.push_back({"history", exact_bytes(c.history_bytes) + " in memory"});
+      {"entry", std::format("{}, of term {}", grouped(c.info.mark.index.value()), grouped(c.info.mark.term.value()))});
+  const bool history = c.compacted < c.current;
+  lines.push_back({"revision", grouped(c.current.value()) +
+                                   (history ? std::format(", with history from {}",
+                                                          grouped(std::max<std::uint64_t>(c.compacted.value(), 1)))
+                                            : ", without history")});
+  lines.push_back({"keys", std::format("{}, {} with their values", grouped(c.keys), exact_bytes(c.bytes))});
+  lines.push_back({"history", std::format("{} in memory", exact_bytes(c.history_bytes))});
   lines.push_back({"hash", hex64(c.hash)});
   if (c.keyspaces.count != 0)
-    lines.push_back({"keyspaces", grouped(c.keyspaces.count) + " besides default, with " + grouped(c.keyspaces.keys) +
-                                      " keys and " + exact_bytes(c.keyspaces.bytes)});
+    lines.push_back({"keyspaces", std::format("{} besides default, with {} keys and {}", grouped(c.keyspaces.count),
+                                              grouped(c.keyspaces.keys), exact_bytes(c.keyspaces.bytes))});
   if (c.roster.groups.count > 1 && !c.etcd) lines.push_back({"groups", grouped(c.roster.groups.count)});
   lines.push_back({"file", exact_bytes(c.file_bytes)});
-  return path + ": whole\n" + in_columns(lines);
+  return std::format("{}: whole\n{}", path, in_columns(lines));
 }
 
 std::string snapshot_json(const std::string& path, const node::snapshot_contents& c) {

@@ -1,6 +1,7 @@
 #include "daemon/node/common/members/beginning.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -46,12 +47,11 @@ std::optional<roster> members_before(const entry& first_change) {
 
 storage::error already_bootstrapped(const std::string& data_dir, const std::string& name, const std::string& peer) {
   return {storage::error_code::foreign, data_dir,
-          "it holds no data, but the member at " + peer + " knows that " + name +
-              " has already been bootstrapped. Bring its data back. If that is lost and the cluster still serves, run "
-              "'quorumd member replace " +
-              name +
-              "', and start it with a new data directory and --join. If most members have lost their data, the others "
-              "hold the only copy: see 'quorumd help recover'. To begin a new cluster, stop all members first"};
+          std::format("it holds no data, but the member at {} knows that {} has already been bootstrapped. Bring its "
+                      "data back. If that is lost and the cluster still serves, run 'quorumd member replace {}', and "
+                      "start it with a new data directory and --join. If most members have lost their data, the others "
+                      "hold the only copy: see 'quorumd help recover'. To begin a new cluster, stop all members first",
+                      peer, name, name)};
 }
 
 } // namespace quorumd::node

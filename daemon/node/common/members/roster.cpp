@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <format>
 #include <limits>
 #include <utility>
 
@@ -245,16 +246,16 @@ std::string difference(const std::vector<wire::member>& configured, const roster
   for (const wire::member& m : configured) {
     const auto known = r.records.find(r.find(m.name));
     if (known == r.records.end())
-      add(m.name + " is no member");
+      add(std::format("{} is no member", m.name));
     else if (known->second.address != m.address)
-      add(m.name + " is at " + known->second.address + ", not " + m.address);
+      add(std::format("{} is at {}, not {}", m.name, known->second.address, m.address));
     else if (known->second.witness != m.witness)
       add(m.name + (m.witness ? " is no witness" : " is a witness"));
   }
   for (const auto& each : r.records) {
     const member_record& record = each.second;
     if (std::none_of(configured.begin(), configured.end(), [&](const auto& m) { return m.name == record.name; }))
-      add(record.name + " at " + record.address + " is a member too");
+      add(std::format("{} at {} is a member too", record.name, record.address));
   }
   return text;
 }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -50,7 +51,7 @@ std::string cluster_routes::closure(const roster& members) const {
   for (const auto& [id, its] : others)
     if (its.routes && its.routes->default_closed) names.push_back(members.name_of(id));
   std::ranges::sort(names);
-  if (!names.empty()) return joined(names) + " reported keyspaces.default_closed";
+  if (!names.empty()) return std::format("{} reported keyspaces.default_closed", joined(names));
   return "the file 'routes' is damaged, and some members have not answered since. Start, replace or remove those";
 }
 

@@ -4,6 +4,7 @@
 #include "wire/handshake.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::node {
 
@@ -25,7 +26,7 @@ health::condition joining_member(const std::string& name) {
   return {.code = name_of(health::code::joining),
           .how = health::severity::threatens, // scripts wait for `status --check` before they replace the next member
           .member = name,
-          .title = phrases::escaped_text(name) + " does not vote yet",
+          .title = std::format("{} does not vote yet", phrases::escaped_text(name)),
           .text = "The leader promotes it when it has caught up.",
           .advice = "Wait for that before you stop another member.",
           .commands = {"quorumd member list"}};

@@ -74,9 +74,9 @@ std::string member_admin::lag_of(node_id learner) const {
     return "has yet to receive a snapshot of all data";
   if (has_groups() && !contains(ready_in_groups_, learner)) return "lags in a further group";
   const std::uint64_t entries = core_.last_index() - match;
-  if (!match || entries > caught_up_entries) return "is " + std::to_string(entries) + " entries behind";
+  if (!match || entries > caught_up_entries) return std::format("is {} entries behind", entries);
   const std::uint64_t bytes = wal_.logged_since(core_.group(), match);
-  return bytes > caught_up_bytes ? "is " + std::to_string(bytes >> 20) + " MiB behind" : std::string();
+  return bytes > caught_up_bytes ? std::format("is {} MiB behind", bytes >> 20) : std::string();
 }
 
 member_answer member_admin::refusal(request_errc error, const std::string& text, client::error_detail detail) const {
@@ -94,11 +94,9 @@ member_answer member_admin::join(const client::join_request& r) const {
   const bool known = state_.members().recorded(id).has_value();
   const bool votes = raft::is_voter(in_force_.members, id);
   if (known || votes)
-    return refusal(request_errc::refused,
-                   r.name +
-                       " is a member already, with another data directory: start it with that; or, if it is lost, "
-                       "run 'quorumd member replace " +
-                       r.name + "'");
+    return refusal(request_errc::refused, std::format("{} is a member already, with another data directory: start it "
+                                                      "with that; or, if it is lost, run 'quorumd member replace {}'",
+                                                      r.name, r.name));
   return {.error = request_errc::none, .text = {}, .reply = now()};
 }
 
@@ -303,19 +301,23 @@ void member_admin::transfer(const client::leader_transfer& t, coro::time_point d
     return done(refusal(request_errc::not_leader, "only the leader hands its leadership over"));
   const node_id to = t.to.empty() ? best_successor(core_, peers_) : in_force_.find(t.to);
   if (!to)
-    return done(refusal(request_errc::refused, t.to.empty() ? "no other voter answers: there is nobody to lead"
-                                                            : t.to.substr(0, 80) + " is no member: 'quorumd member "
-                                                                                   "list' shows who is"));
+    return done(refusal(request_errc::refused,
+                        t.to.empty()
+                            ? "no other voter answers: there is nobody to lead"
+                            : std::format("{} is no member: 'quorumd member list' shows who is", t.to.substr(0, 80))));
   if (to == core_.self()) return done({.error = request_errc::none, .text = {}, .reply = now()});
   if (!contains(in_force_.members.voters, to))
-    return done(refusal(request_errc::refused, in_force_.name_of(to) + " is a learner, and cannot lead"));
+    return done(refusal(request_errc::refused, std::format("{} is a learner, and cannot lead", in_force_.name_of(to))));
   if (!alive(to))
-    return done(refusal(request_errc::refused, in_force_.name_of(to) + " does not answer, and cannot lead"));
+    return done(
+        refusal(request_errc::refused, std::format("{} does not answer, and cannot lead", in_force_.name_of(to))));
   if (lags(peers_, to))
-    return done(refusal(request_errc::refused, in_force_.name_of(to) + " is still applying its log, and would serve "
-                                                                       "nothing: try again when it is healthy"));
+    return done(
+        refusal(request_errc::refused,
+                std::format("{} is still applying its log, and would serve nothing: try again when it is healthy",
+                            in_force_.name_of(to))));
   if (!core_.transfer_leadership(to))
-    return done(refusal(request_errc::refused, in_force_.name_of(to) + " cannot lead"));
+    return done(refusal(request_errc::refused, std::format("{} cannot lead", in_force_.name_of(to))));
   waiting_.push_back({.done = std::move(done),
                       .deadline = std::min(deadline, turn_.loop.now() + transfer_patience),
                       .index = {},
@@ -346,8 +348,9 @@ std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_p
   if (!w.index) { // a transfer
     if (soft.leader == w.to) return member_answer{.error = request_errc::none, .text = {}, .reply = now()};
     if (now_is < w.deadline) return std::nullopt;
-    return refusal(request_errc::refused, in_force_.name_of(w.to) + " did not take the leadership over in time" +
-                                              (soft.leader ? ": " + in_force_.name_of(soft.leader) + " leads" : ""));
+    return refusal(request_errc::refused,
+                   std::format("{} did not take the leadership over in time{}", in_force_.name_of(w.to),
+                               soft.leader ? std::format(": {} leads", in_force_.name_of(soft.leader)) : ""));
   }
   const bool is_gone = w.left_at && now_is - *w.left_at >= last_step_timeout;
   if (is_gone || (w.made && !under_way() && groups_are_done()))

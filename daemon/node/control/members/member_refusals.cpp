@@ -8,10 +8,10 @@ namespace quorumd::node {
 
 std::string not_added_yet(const client::join_request& r, const std::string& cluster_name) {
   const std::string text =
-      r.name + " is no member of cluster " + cluster_name + " yet: run 'quorumd member add " + r.name + "=";
+      std::format("{} is no member of cluster {} yet: run 'quorumd member add {}=", r.name, cluster_name, r.name);
   const auto at = coro::parse_endpoint(r.address);
   if (at && (at->host == "*" || at->host.find_first_not_of("0.:") == std::string::npos)) // every interface
-    return text + "HOST:" + std::to_string(at->port) + "', where HOST is the address at which the others reach it";
+    return std::format("{}HOST:{}', where HOST is the address at which the others reach it", text, at->port);
   return text + (r.address.empty() ? "HOST:PORT" : r.address) + "'";
 }
 

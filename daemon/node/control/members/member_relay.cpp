@@ -3,6 +3,7 @@
 #include "wire/frame.hpp"
 
 #include <chrono>
+#include <format>
 #include <optional>
 #include <string>
 #include <type_traits>
@@ -107,9 +108,9 @@ void member_relay::fail_if(Over over, const char* why) {
     it = waiting_.erase(it);
     if (q.changes)
       q.done(relay_error(request_errc::unknown,
-                         std::string("the leader ") + why + ": the list of members shows whether the change was made"));
+                         std::format("the leader {}: the list of members shows whether the change was made", why)));
     else
-      q.done(relay_error(request_errc::timeout, std::string("the member ") + why));
+      q.done(relay_error(request_errc::timeout, std::format("the member {}", why)));
   }
 }
 

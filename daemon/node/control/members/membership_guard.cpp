@@ -3,6 +3,7 @@
 #include "consensus/raft/quorum.hpp"
 
 #include <algorithm>
+#include <format>
 
 namespace quorumd::node {
 
@@ -11,8 +12,8 @@ void membership_guard::check() {
   // A removed member leaves by itself: see maintain().
   if (known.is_void(identity_.incarnation) && raft::is_member(known.roster().members, core_.self()))
     return turn_.fatal.fatal(coro::fatal_cause::identity,
-                             "this node cannot go on: " +
-                                 known.objection(core_.self(), identity_.incarnation).value().message());
+                             std::format("this node cannot go on: {}",
+                                         known.objection(core_.self(), identity_.incarnation).value().message()));
   for (auto& [id, p] : peers_) {
     if (!p.up || p.refused || !raft::is_member(known.roster().members, id)) continue;
     if (p.members_index > known.changed_at()) continue; // a change that this node does not know may have replaced it
@@ -39,11 +40,12 @@ bool membership_guard::maintain(std::uint64_t tick) {
     return true;
   }
   if (tick - removed_at_ >= goodbye_ticks_)
-    turn_.fatal.fatal(coro::fatal_cause::identity,
-                      removal() + ", and stops. To have it back as a new member, run 'quorumd member add " +
-                          identity_.name +
-                          "=HOST:PORT', and start it with a new data directory and --join. Keep the old directory "
-                          "until you have checked the cluster's data");
+    turn_.fatal.fatal(
+        coro::fatal_cause::identity,
+        std::format(
+            "{}, and stops. To have it back as a new member, run 'quorumd member add {}=HOST:PORT', and start it with "
+            "a new data directory and --join. Keep the old directory until you have checked the cluster's data",
+            removal(), identity_.name));
   return false;
 }
 
@@ -55,9 +57,9 @@ bool membership_guard::applied_removal() const {
 
 std::string membership_guard::removal() const {
   const std::string by = applied_removal()
-                             ? "by entry " + std::to_string(state_.members().roster().index.value()) + " of the log"
-                             : "its members as of entry " + std::to_string(removed_by_.value()) + " refuse it";
-  return identity_.name + " was removed from cluster " + identity_.cluster_name + " (" + by + ")";
+                             ? std::format("by entry {} of the log", state_.members().roster().index.value())
+                             : std::format("its members as of entry {} refuse it", removed_by_.value());
+  return std::format("{} was removed from cluster {} ({})", identity_.name, identity_.cluster_name, by);
 }
 
 } // namespace quorumd::node

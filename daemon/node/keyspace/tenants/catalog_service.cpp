@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <format>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -82,7 +83,8 @@ void catalog_service::carry_out(job j) {
                    .detail = client::error_detail::no_such_keyspace});
   if (r.action == keyspace_action::show) return j.done({.reply = rows_for(r)});
   if (r.id != found->id && (r.id || r.action != keyspace_action::remove))
-    return j.done(refusal("the keyspace " + r.name + " was deleted and created again meanwhile. Nothing was changed"));
+    return j.done(
+        refusal(std::format("the keyspace {} was deleted and created again meanwhile. Nothing was changed", r.name)));
   change(std::move(j), *found);
 }
 
@@ -90,7 +92,7 @@ void catalog_service::create(job j) {
   const client::keyspace_request& r = j.what;
   if (table_.all().contains(r.name)) return j.done(refusal(keyspace_exists(r.name)));
   if (table_.all().size() + writer_.under_way() >= client::keyspaces_max)
-    return j.done(refusal("a group has at most " + std::to_string(client::keyspaces_max) + " keyspaces"));
+    return j.done(refusal(std::format("a group has at most {} keyspaces", client::keyspaces_max)));
   const keyspace_state state = r.action == keyspace_action::create ? keyspace_state::ready : keyspace_state::loading;
   const client::keyspace_record record{
       .name = r.name, .settings = r.settings, .state = state, .group = context_.host.group_number()};
@@ -107,7 +109,7 @@ void catalog_service::change(job j, const item& found) {
 void catalog_service::update(job j, const item& found) {
   if (found.record.state != keyspace_state::ready)
     return j.done(
-        refusal("the keyspace " + j.what.name + " is not loaded yet. If nobody loads it any more, delete it"));
+        refusal(std::format("the keyspace {} is not loaded yet. If nobody loads it any more, delete it", j.what.name)));
   if (found.record.settings != j.what.before) return j.done(changed_meanwhile());
 
   client::keyspace_record record = found.record;
@@ -135,8 +137,7 @@ void catalog_service::finish(job j, const item& found) {
   client::keyspace_record record = found.record;
   if (record.state == keyspace_state::ready || !state.drained()) return j.done({.reply = rows_for(j.what)});
   if (record.state == keyspace_state::loading && state.store().keys() != j.what.part)
-    return j.done(refusal("the keyspace has " + std::to_string(state.store().keys()) + " parts, not " +
-                          std::to_string(j.what.part)));
+    return j.done(refusal(std::format("the keyspace has {} parts, not {}", state.store().keys(), j.what.part)));
   if (record.state == keyspace_state::building && state.index_offset() == 0)
     return j.done(refusal("the parts are no whole snapshot. Delete the keyspace, and load it again"));
   record.state = record.state == keyspace_state::loading ? keyspace_state::building : keyspace_state::ready;

@@ -4,6 +4,7 @@
 #include "daemon/node/keyspace/tenants/tenant_table.hpp"
 
 #include <cstdint>
+#include <format>
 #include <map>
 #include <optional>
 #include <string>
@@ -12,10 +13,10 @@
 namespace quorumd::node {
 
 [[nodiscard]] inline std::string no_such_keyspace(const std::string& name) {
-  return "there is no keyspace " + name + ": 'quorumd keyspace list' shows all";
+  return std::format("there is no keyspace {}: 'quorumd keyspace list' shows all", name);
 }
 [[nodiscard]] inline std::string keyspace_exists(const std::string& name) {
-  return "the keyspace " + name + " exists already";
+  return std::format("the keyspace {} exists already", name);
 }
 
 /// Calls `then` when the group's catalog has everything that was committed before this call. A leader asks a majority

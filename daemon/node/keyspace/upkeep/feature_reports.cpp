@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 
 namespace quorumd::node {
 namespace {
@@ -16,14 +17,14 @@ constexpr auto archiver_silence_max = std::chrono::minutes(5);
 } // namespace
 
 void post_full_tenants(health::board& to, group_id group, std::uint64_t count, std::vector<std::string> names) {
-  const std::string source = "tenants " + std::to_string(group.value());
+  const std::string source = std::format("tenants {}", group.value());
   if (count == 0) return to.post(source, {});
   std::ranges::sort(names);
   to.post(source, {{.code = name_of(health::code::keyspace_full),
-                    .subject = count == 1 ? names.front() : "group " + std::to_string(group.value()),
+                    .subject = count == 1 ? names.front() : std::format("group {}", group.value()),
                     .title = "A keyspace is full",
-                    .text = "puts are refused in " + phrases::counted(count, "full keyspace") + ": " +
-                            (names.size() == count ? phrases::listed(names) : "see 'quorumd keyspace list'") + ".",
+                    .text = std::format("puts are refused in {}: {}.", phrases::counted(count, "full keyspace"),
+                                        names.size() == count ? phrases::listed(names) : "see 'quorumd keyspace list'"),
                     .advice = "Delete keys, or run 'quorumd keyspace update NAME --quota SIZE'.",
                     .commands = {"quorumd keyspace list"}}});
 }
@@ -40,7 +41,7 @@ void post_archiver(health::board& to, const client::log_request& r, coro::time_p
           {{.code = name_of(health::code::archive_failing),
             .how = health::severity::threatens,
             .title = r.archived_ms == 0 ? "The archiver has stored nothing since its start" : "The archiver fails",
-            .text = "It says: " + phrases::plain_line(r.failure) + ".",
+            .text = std::format("It says: {}.", phrases::plain_line(r.failure)),
             .advice = "Check its place and its rights there.",
             .commands = {"journalctl -u quorumd-archive -n 50"}}},
           now + archiver_silence_max);

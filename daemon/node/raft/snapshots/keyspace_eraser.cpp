@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <span>
 #include <string>
 #include <utility>
@@ -43,7 +44,7 @@ storage::result<void> prepare_erasure(const snapshot_place& place, log_index thr
   if (!free) return free.error();
   if (*free < needed_bytes)
     return storage::error(storage::error_code::no_space, place.directory,
-                          "rewriting the log needs " + std::to_string(needed_bytes) + " free bytes");
+                          std::format("rewriting the log needs {} free bytes", needed_bytes));
   return place.files.sync_directory(place.directory);
 }
 
@@ -68,8 +69,8 @@ coro::task<void> keyspace_eraser::run(std::uint64_t changes) {
     erased_ = changes;
     co_return;
   }
-  turn_.observer.snapshot_failed("the values of a deleted keyspace may still be on the disk: " +
-                                 done.error().message());
+  turn_.observer.snapshot_failed(
+      std::format("the values of a deleted keyspace may still be on the disk: {}", done.error().message()));
   seen_ = {};
   next_look_ = std::max(next_look_, turn_.loop.now() + erasure_retry);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -61,7 +62,7 @@ coro::task<void> replaced_log::remove_snapshots_below(log_index keep) {
     return storage::remove_snapshots_below(place.files, place.directory, place.group, keep);
   };
   const auto removed = co_await folder_.on_worker(std::move(remove));
-  if (!removed) turn_.observer.snapshot_failed("an old snapshot stays: " + removed.error().message());
+  if (!removed) turn_.observer.snapshot_failed(std::format("an old snapshot stays: {}", removed.error().message()));
 }
 
 void replaced_log::drop_log() {

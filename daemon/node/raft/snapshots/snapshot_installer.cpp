@@ -5,6 +5,7 @@
 #include "daemon/node/state/snapshots/state_load.hpp"
 
 #include <algorithm>
+#include <format>
 #include <span>
 #include <utility>
 #include <vector>
@@ -279,7 +280,7 @@ coro::task<void> snapshot_installer::remove_useless() {
   };
   auto left = co_await folder_.on_worker(std::move(remove));
   unfinished_ = left ? *left : log_index();
-  if (!left) turn_.observer.snapshot_failed("an old snapshot stays: " + left.error().message());
+  if (!left) turn_.observer.snapshot_failed(std::format("an old snapshot stays: {}", left.error().message()));
 }
 
 void snapshot_installer::installed(log_index index) {
@@ -308,7 +309,7 @@ void snapshot_installer::drop_unwanted() {
 
 coro::task<void> snapshot_installer::refuse(node_id from, const wire::snapshot_chunk& c, storage::error e) {
   if (e.code == storage::error_code::no_space) wal_.report_no_space(e);
-  const std::string why = "receiving from " + state_.members().roster().name_of(from) + ": " + e.message();
+  const std::string why = std::format("receiving from {}: {}", state_.members().roster().name_of(from), e.message());
   // This version can never catch up.
   if (e.code == storage::error_code::version) turn_.fatal.fatal(coro::fatal_cause::version, why);
   if (e.code != storage::error_code::stopped) turn_.observer.snapshot_failed(why);

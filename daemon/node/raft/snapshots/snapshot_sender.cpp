@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -158,8 +159,8 @@ coro::task<snapshot_sender::open_reader> snapshot_sender::open(node_id to, trans
     co_return nullptr;
   }
   if (t.mark.index < t.at_least) {
-    demand_newer(t, "the newest one ends at index " + std::to_string(t.mark.index.value()) + ", and one that goes to " +
-                        std::to_string(t.at_least.value()) + " is wanted");
+    demand_newer(t, std::format("the newest one ends at index {}, and one that goes to {} is wanted",
+                                t.mark.index.value(), t.at_least.value()));
     co_return nullptr;
   }
   t.pinned = t.mark.index;
@@ -312,7 +313,7 @@ std::optional<log_index> snapshot_sender::pinned(log_index floor) const {
 }
 
 void snapshot_sender::found_damaged(transfer& t, const storage::error& e) {
-  turn_.observer.snapshot_failed("sending: " + e.message());
+  turn_.observer.snapshot_failed(std::format("sending: {}", e.message()));
   fail(t, e.message());
   if (t.renewals != renewals_) return; // it is no longer the newest
   damaged_ = true;

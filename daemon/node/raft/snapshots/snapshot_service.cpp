@@ -1,5 +1,6 @@
 #include "daemon/node/raft/snapshots/snapshot_service.hpp"
 
+#include <format>
 #include <memory>
 #include <utility>
 
@@ -64,7 +65,7 @@ void snapshot_service::stop_leading() {
 }
 
 void snapshot_service::state_lost(const std::string& why) {
-  sender_.stop_all("this node's state is corrupt: " + why);
+  sender_.stop_all(std::format("this node's state is corrupt: {}", why));
   taker_.give_up("this node's state is corrupt");
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -240,7 +241,7 @@ coro::task<void> snapshot_taker::run() {
       return storage::remove_snapshots_below(place.files, place.directory, place.group, keep);
     };
     auto removed = co_await folder_.on_worker(std::move(remove));
-    if (!removed) turn_.observer.snapshot_failed("an old snapshot stays: " + removed.error().message());
+    if (!removed) turn_.observer.snapshot_failed(std::format("an old snapshot stays: {}", removed.error().message()));
     end_writing();
     applied(); // the next one may be due already
   }
@@ -286,7 +287,8 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   auto written = co_await write_blocks(**writer);
   end_blocks();
   const bool publish = written && !forgotten_ && given_up_.empty();
-  const storage::error why_not(storage::error_code::corrupt, folder_.place.directory, "given up: " + given_up_);
+  const storage::error why_not(storage::error_code::corrupt, folder_.place.directory,
+                               std::format("given up: {}", given_up_));
   // The worker publishes or removes the file.
   auto finish = [w = std::move(*writer), publish, why_not]() mutable -> storage::result<storage::snapshot_file> {
     if (publish) return w->finish();

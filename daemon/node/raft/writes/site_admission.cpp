@@ -4,6 +4,7 @@
 #include "daemon/kv/copy_limits.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -30,7 +31,7 @@ site_admission::refusal site_admission::admit(const kv::store& s, const write_re
   if (prefixes.empty()) return {};
   if (kv::has_oversized_link_key(c->what))
     return {request_errc::refused,
-            "a site's checkpoint and mode have at most " + std::to_string(kv::mark_bytes_max) + " bytes each"};
+            std::format("a site's checkpoint and mode have at most {} bytes each", kv::mark_bytes_max)};
 
   forget_applied();
   const kv::copy_limits limits(s, now.free_bytes, now.pending_bytes);

@@ -4,6 +4,7 @@
 #include "daemon/node/common/requests/reply_estimate.hpp"
 
 #include <algorithm>
+#include <format>
 #include <string>
 #include <utility>
 
@@ -190,9 +191,10 @@ bool write_path::copies_fit(write_request& r) {
   const std::uint64_t bytes = growth_.copies_now(r);
   if (bytes <= std::max<std::uint64_t>(kv::widest_limits.bytes, stores_.memory().free_bytes_without_history()))
     return true;
-  turn_.sinks.failed(remove(r).to, request_errc::no_space,
-                     "the transaction would copy " + std::to_string(bytes >> 20) +
-                         " MiB of values, for which the memory limit has no room; split it");
+  turn_.sinks.failed(
+      remove(r).to, request_errc::no_space,
+      std::format("the transaction would copy {} MiB of values, for which the memory limit has no room; split it",
+                  bytes >> 20));
   return false;
 }
 
@@ -391,7 +393,7 @@ void write_path::take(node_id from, wire::forward_reply m) {
   replies_.leader_applied(m.applied, m.applied_term);
   if (m.error == request_errc::invalid && m.text.empty()) { // this node found it valid before it forwarded it
     m.error = request_errc::refused;
-    m.text = peers_[from].name + " runs a version that does not know this request: upgrade it first";
+    m.text = std::format("{} runs a version that does not know this request: upgrade it first", peers_[from].name);
   }
   forwards_.answered(from, std::move(m));
 }

@@ -9,6 +9,7 @@
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -99,7 +100,7 @@ storage::result<std::optional<std::string>> directory_upgrade::find_unfinished()
 /// A new name for the backup: there may be one from an earlier upgrade.
 storage::result<std::string> directory_upgrade::fresh_backup() {
   for (int n = 1;; ++n) {
-    std::string place = join(data_dir_, std::string(backup_name) + (n == 1 ? "" : "-" + std::to_string(n)));
+    std::string place = join(data_dir_, std::string(backup_name) + (n == 1 ? "" : std::format("-{}", n)));
     const auto used = exists(join(place, identity_name));
     if (!used) return used.error();
     if (*used) continue;
@@ -126,8 +127,8 @@ storage::result<void> directory_upgrade::build(const std::string& backup) {
   for (const storage::recovered_group& g : *logs)
     if (g.group == only_group() && g.start.index > *covered)
       return error(error_code::corrupt, data_dir_,
-                   "the log begins after entry " + std::to_string(g.start.index.value()) +
-                       ", and there is no whole snapshot of what came before");
+                   std::format("the log begins after entry {}, and there is no whole snapshot of what came before",
+                               g.start.index.value()));
   return files_.sync_directory(wal_);
 }
 

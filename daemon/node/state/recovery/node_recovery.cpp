@@ -9,6 +9,7 @@
 #include "daemon/node/state/snapshots/witness.hpp"
 
 #include <algorithm>
+#include <format>
 #include <future>
 #include <mutex>
 #include <utility>
@@ -19,7 +20,7 @@ namespace {
 /// Adds the damaged snapshots to the log's error, because they may be the reason.
 storage::error with_damaged(storage::error e, const std::vector<storage::error>& damaged) {
   if (e.code != storage::error_code::corrupt) return e;
-  for (const storage::error& d : damaged) e.detail += ". Passed over: " + d.message();
+  for (const storage::error& d : damaged) e.detail += std::format(". Passed over: {}", d.message());
   return e;
 }
 
@@ -86,7 +87,7 @@ storage::result<void> node_recovery::settle_further() {
     if (!replica.core.start.index) replica.core.start.members = out_.first.members; // only for the check
     if (const auto wrong = raft::validate(replica.core))
       return storage::error(storage::error_code::corrupt, out_.directory->wal_directory(),
-                            "group " + std::to_string(group.value()) + ": " + *wrong);
+                            std::format("group {}: {}", group.value(), *wrong));
     auto marker = storage::read_corruption_marker(seams_.files, options_.data_dir, group);
     if (!marker) return marker.error();
     replica.corrupt = std::move(*marker);
@@ -160,16 +161,18 @@ storage::result<void> node_recovery::check_beginning() const {
   const storage::identity expected = expected_identity();
   if (auto same = out_.directory->check_cluster(expected); !same) {
     if (expected.cluster_name != out_.directory->identity().cluster_name) return same;
-    return storage::error(storage::error_code::foreign, options_.data_dir,
-                          "cluster " + expected.cluster_name +
-                              " began with other members, or other witnesses, than cluster.members says: write there "
-                              "what it began with, and change the members with 'quorumd member'");
+    return storage::error(
+        storage::error_code::foreign, options_.data_dir,
+        std::format("cluster {} began with other members, or other witnesses, than cluster.members says: write there "
+                    "what it began with, and change the members with 'quorumd member'",
+                    expected.cluster_name));
   }
   if (!out_.first.members.voters.empty()) return {};
-  return storage::error(storage::error_code::foreign, options_.data_dir,
-                        "an earlier version created this data directory and did not note the members of cluster " +
-                            expected.cluster_name +
-                            ": start once with the cluster.members that it began with, in the place of cluster.join");
+  return storage::error(
+      storage::error_code::foreign, options_.data_dir,
+      std::format("an earlier version created this data directory and did not note the members of cluster {}: start "
+                  "once with the cluster.members that it began with, in the place of cluster.join",
+                  expected.cluster_name));
 }
 
 /// An interrupted transfer may have filled the volume. Its file would only save a part of the next transfer.
@@ -208,7 +211,7 @@ node_recovery::start node_recovery::recover_with_snapshot(storage::error why, co
       repaired = fetch();
     if (repaired) continue;
     if (lacks_space(repaired)) return repaired.error(); // nothing is corrupt, and a later start may succeed
-    why.detail += ". The other members could not repair it: " + repaired.error().message();
+    why.detail += std::format(". The other members could not repair it: {}", repaired.error().message());
     return why;
   }
   return recover_data(progress, repair);
@@ -302,7 +305,7 @@ node_recovery::recover_snapshots(const storage::recovery_progress& progress) {
   for (std::uint64_t n = 2; n <= out_.state.members.roster().groups.count && !out_.state.members.has_records(); ++n)
     if (std::ranges::count(snapshots, group_id(n), &storage::group_snapshot::group) == 0)
       return with_damaged(storage::error(storage::error_code::corrupt, place,
-                                         "the snapshot of group " + std::to_string(n) + " is damaged or missing"),
+                                         std::format("the snapshot of group {} is damaged or missing", n)),
                           damaged_snapshots_);
   return snapshots;
 }
@@ -334,8 +337,9 @@ raft::initial_state node_recovery::take_log(std::unique_ptr<storage::wal> log,
                                             std::span<const storage::group_snapshot> snapshots) {
   out_.wal = std::move(log);
   for (const storage::error& d : damaged_snapshots_)
-    seams_.observer.snapshot_failed(d.message() + ". It was passed over and nothing is missing, since the log reaches "
-                                                  "back behind it. The next snapshot takes its place");
+    seams_.observer.snapshot_failed(std::format("{}. It was passed over and nothing is missing, since the log reaches "
+                                                "back behind it. The next snapshot takes its place",
+                                                d.message()));
   for (const storage::error& d : out_.wal->damage()) seams_.observer.log_damaged(d.message());
 
   for (const storage::recovered_group& g : out_.wal->recovered())

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <functional>
 #include <map>
 #include <memory>
@@ -114,14 +115,15 @@ result<void> check_member(const opened_directory& o) {
   const auto mine = c.roster.records.find(c.identity.node);
   if (mine != c.roster.records.end() && mine->second.witness)
     return error(error_code::foreign, o.directory->path(),
-                 c.identity.node_name + " is a witness, which holds no data: go on from another member's directory");
+                 std::format("{} is a witness, which holds no data: go on from another member's directory",
+                             c.identity.node_name));
   if (!c.roster.index) return {};
   if (mine != c.roster.records.end() && mine->second.void_data != c.identity.incarnation && !mine->second.leaving)
     return {};
   return error(error_code::foreign, o.directory->path(),
-               "by its own log " + c.identity.node_name +
-                   " was removed or replaced, and may lack what the cluster has acknowledged since: go on from another "
-                   "member's directory");
+               std::format("by its own log {} was removed or replaced, and may lack what the cluster has acknowledged "
+                           "since: go on from another member's directory",
+                           c.identity.node_name));
 }
 
 /// The configuration of a single member, with its address.
@@ -143,9 +145,9 @@ result<std::string> address_of(const opened_directory& o, const std::string& giv
   const auto mine = c.roster.records.find(c.identity.node);
   if (c.roster.index && mine != c.roster.records.end() && !mine->second.address.empty()) return mine->second.address;
   return error(error_code::not_found, o.directory->path(),
-               "the log does not say where other members dial " + c.identity.node_name +
-                   ", since the members were never changed: add --peer HOST:PORT, or give its configuration "
-                   "with --config");
+               std::format("the log does not say where other members dial {}, since the members were never changed: "
+                           "add --peer HOST:PORT, or give its configuration with --config",
+                           c.identity.node_name));
 }
 
 void add_keyspaces(saved_keyspaces& sum, const applier::state& s) {
@@ -229,13 +231,13 @@ result<void> each_further(storage::file_system& files, const std::string& path, 
 result<void> check_revision(const std::string& path, const snapshot_contents& c, const kv::restoration& how) {
   if (how.raise > number_max - c.current.value())
     return error(error_code::not_found, path,
-                 "a revision that is " + std::to_string(how.raise) + " above " + std::to_string(c.current.value()) +
-                     " is beyond the largest, " + std::to_string(number_max));
+                 std::format("a revision that is {} above {} is beyond the largest, {}", how.raise, c.current.value(),
+                             number_max));
   const revision as_of = how.as_of;
   if (!as_of || (as_of <= c.current && as_of >= c.compacted && as_of.value() >= 1)) return {};
   return error(error_code::not_found, path,
-               "the snapshot holds the revisions " + std::to_string(std::max<std::uint64_t>(c.compacted.value(), 1)) +
-                   " to " + std::to_string(c.current.value()) + ", not " + std::to_string(as_of.value()));
+               std::format("the snapshot holds the revisions {} to {}, not {}",
+                           std::max<std::uint64_t>(c.compacted.value(), 1), c.current.value(), as_of.value()));
 }
 
 /// The new cluster's number: equal for all members that restore the same, and never the old one's.
@@ -404,8 +406,8 @@ result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::en
                                            const restore_plan& plan, const storage::snapshot_progress& progress) {
   if (const auto there = storage::read_identity(files, plan.data_dir); there)
     return error(error_code::exists, plan.data_dir,
-                 "it is the data directory of " + there->node_name + " of cluster " + there->cluster_name +
-                     " already: restore into an empty one");
+                 std::format("it is the data directory of {} of cluster {} already: restore into an empty one",
+                             there->node_name, there->cluster_name));
   // Check all of it first, even if only a part is restored.
   auto whole = examine_snapshot(files, path, progress);
   if (!whole) return whole.error();

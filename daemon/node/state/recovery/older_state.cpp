@@ -6,6 +6,7 @@
 #include "daemon/kv/snapshot.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 #include <variant>
 
@@ -34,7 +35,7 @@ void leave_answer_out(kv::txn& t) {
 }
 
 error broken_first_version(const std::string& path, const std::string& what) {
-  return {error_code::corrupt, path, "the snapshot of format version 1 is damaged: " + what};
+  return {error_code::corrupt, path, std::format("the snapshot of format version 1 is damaged: {}", what)};
 }
 
 /// The next block; an error after the last one.
@@ -57,7 +58,7 @@ result<std::vector<std::byte>> upgrade_command(std::span<const std::byte> payloa
   if (auto* t = std::get_if<kv::txn>(&c)) leave_answer_out(*t);
   if (const auto fits = kv::check_encodable(c); !fits)
     return error(error_code::version, "",
-                 "a command of the first version cannot be upgraded: " + fits.error().message());
+                 std::format("a command of the first version cannot be upgraded: {}", fits.error().message()));
   chunk_arena arena(0);
   const proposal p = kv::encode_command(arena, c);
   return std::vector<std::byte>(p.payload().begin(), p.payload().end());

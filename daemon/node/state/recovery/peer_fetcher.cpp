@@ -4,6 +4,7 @@
 #include <boost/asio/use_future.hpp>
 
 #include <algorithm>
+#include <format>
 #include <variant>
 
 namespace quorumd::node {
@@ -18,7 +19,7 @@ T run_blocking(coro::loop& on, coro::task<T> t) {
 }
 
 std::string within_seconds(coro::duration d) {
-  return " within " + std::to_string(std::chrono::duration_cast<std::chrono::seconds>(d).count()) + " s";
+  return std::format(" within {} s", std::chrono::duration_cast<std::chrono::seconds>(d).count());
 }
 
 } // namespace
@@ -40,7 +41,9 @@ peer_fetcher::~peer_fetcher() {
 storage::result<void> peer_fetcher::connect(const std::string& for_path) {
   if (connected_) return {};
   const auto started = transport_.start();
-  if (!started) return storage::error(storage::error_code::io, for_path, "cannot listen: " + started.error().message());
+  if (!started)
+    return storage::error(storage::error_code::io, for_path,
+                          std::format("cannot listen: {}", started.error().message()));
   connected_ = loop_.now();
   ticks_.spawn(run_ticks());
   return {};
@@ -141,8 +144,8 @@ storage::result<bool> peer_fetcher::take(node_id from, storage::file_system& fil
   }
   lender->second.declined = true;
   lender->second.lends = answered(from, lost.header);
-  why_ += (why_.empty() ? "" : "; ") + lender->second.name + ": " +
-          (answered(from, lost.header) ? answer_->second.text : "it did not answer");
+  why_ += std::format("{}{}: {}", why_.empty() ? "" : "; ", lender->second.name,
+                      answered(from, lost.header) ? answer_->second.text : "it did not answer");
   return false;
 }
 
@@ -150,14 +153,15 @@ storage::result<bool> peer_fetcher::take(node_id from, storage::file_system& fil
 std::optional<storage::error> peer_fetcher::give_up(const storage::lost_entry& lost, bool all_declined,
                                                     coro::time_point since) const {
   const bool too_long = loop_.now() - since >= timeouts_.nobody;
-  const std::string which = "entry " + std::to_string(lost.header.index.value());
+  const std::string which = std::format("entry {}", lost.header.index.value());
   if (all_declined && !up_.empty() && (too_long || enough_are_reached()))
-    return storage::error(storage::error_code::not_found, {},
-                          "no member that is reached gives " + which + (why_.empty() ? "" : " (" + why_ + ")"));
+    return storage::error(
+        storage::error_code::not_found, {},
+        std::format("no member that is reached gives {}{}", which, why_.empty() ? "" : " (" + why_ + ")"));
   if (!too_long) return std::nullopt;
-  return storage::error(storage::error_code::io, {},
-                        "no other member gave " + which + within_seconds(timeouts_.nobody) +
-                            ": start the others first");
+  return storage::error(
+      storage::error_code::io, {},
+      std::format("no other member gave {}{}: start the others first", which, within_seconds(timeouts_.nobody)));
 }
 
 /// Whether so many members can elect a leader without this one. If not, nobody can send a snapshot either, so it is
@@ -195,7 +199,7 @@ coro::task<storage::result<void>> peer_fetcher::receive(download wanted, const s
       if (progress) progress(received, transfer_->bytes());
     } else if (now - moved >= timeouts_.nobody) {
       co_return storage::error(storage::error_code::not_found, download_->place.directory,
-                               "no member sent a snapshot" + within_seconds(timeouts_.nobody));
+                               std::format("no member sent a snapshot{}", within_seconds(timeouts_.nobody)));
     } else if (transfer_ && now - std::max(asked, moved) >= timeouts_.answer) {
       transfer_.reset(); // a sender ends without a word if the leader changes. The next transfer resumes the file
     } else if (!transfer_ && now - asked >= ask_every) { // another member may answer by now

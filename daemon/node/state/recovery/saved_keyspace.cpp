@@ -4,6 +4,7 @@
 #include "daemon/node/state/recovery/offline.hpp"
 
 #include <algorithm>
+#include <format>
 #include <string_view>
 #include <utility>
 
@@ -30,9 +31,9 @@ storage::result<saved_keyspace> read_keyspace(storage::file_system& files, const
   std::ranges::sort(found.names);
   if (!found.store) return found;
   if (found.store->current().value() > number_max)
-    return storage::error(storage::error_code::not_found, path,
-                          "a revision that is " + std::to_string(choice.raise) +
-                              " above the snapshot's is beyond the largest, " + std::to_string(number_max));
+    return storage::error(
+        storage::error_code::not_found, path,
+        std::format("a revision that is {} above the snapshot's is beyond the largest, {}", choice.raise, number_max));
   if (choice.compact) drop_history(*found.store, found.store->applied().next());
   return found;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 
 namespace quorumd::node {
 namespace {
@@ -48,7 +49,8 @@ coro::task<std::shared_ptr<snapshot_checks::check>> snapshot_checks::begin(log_i
 storage::result<snapshot_checks::outcome> snapshot_checks::found_damaged(const storage::snapshot_info& which,
                                                                          const storage::error& e) {
   const std::optional<storage::snapshot_info> before = std::exchange(damaged_, which);
-  if (before != which) observer_.snapshot_failed(e.message() + ". A new snapshot replaces it. Check the disk");
+  if (before != which)
+    observer_.snapshot_failed(std::format("{}. A new snapshot replaces it. Check the disk", e.message()));
   if (before && before != which) return e;
   return outcome{.needs_another = true};
 }

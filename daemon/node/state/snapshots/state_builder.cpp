@@ -3,6 +3,7 @@
 #include "daemon/node/state/catalog.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace quorumd::node {
@@ -10,8 +11,9 @@ namespace {
 
 storage::error damaged(const std::string& path, const std::string& what) {
   return {storage::error_code::corrupt, path,
-          what +
-              "; keep the directory for inspection and treat this member as lost (docs/operating/troubleshooting.md)"};
+          std::format(
+              "{}; keep the directory for inspection and treat this member as lost (docs/operating/troubleshooting.md)",
+              what)};
 }
 
 } // namespace
@@ -61,8 +63,9 @@ storage::result<void> state_builder::take(decoded_blocks& blocks) {
   if (blocks.outcome()) return {};
   const auto why = blocks.outcome().error();
   if (why.code() != wire::codec_errc::unknown_kind) return damaged(path_, why.what());
-  return storage::error(storage::error_code::version, path_,
-                        "the snapshot has " + why.what() + ": start the version that wrote it, or a later one");
+  return storage::error(
+      storage::error_code::version, path_,
+      std::format("the snapshot has {}: start the version that wrote it, or a later one", why.what()));
 }
 
 storage::result<void> state_builder::take(const kv::snapshot_section_view& section,

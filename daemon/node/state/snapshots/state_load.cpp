@@ -1,5 +1,6 @@
 #include "daemon/node/state/snapshots/state_load.hpp"
 
+#include <format>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -25,8 +26,8 @@ coro::task<std::optional<applier::state>> load_state(snapshot_transfer& publishe
   why.path = storage::parent_of(why.path); // the file was opened under its temporary name
   const bool is_corrupt = why.code == storage::error_code::corrupt;
   fatal.fatal(is_corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk,
-              "the received snapshot cannot be read again: " + why.message() +
-                  ". Check the disk, and restart this member");
+              std::format("the received snapshot cannot be read again: {}. Check the disk, and restart this member",
+                          why.message()));
   co_return std::nullopt;
 }
 
