@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <format>
+#include <utility>
 #include <vector>
 
 namespace quorumd::config {
@@ -245,7 +246,11 @@ std::string etcd_flags_help() {
   std::string out;
   for (const etcd_flag_row& row : etcd_flag_rows) {
     for (const etcd_flag& f : flags_of(row)) out.append("  --").append(f.name).append("\n");
-    out.append("      ").append(treatment_words[static_cast<int>(row.how)]).append(": ").append(row.text).append("\n");
+    out.append("      ")
+        .append(treatment_words[std::to_underlying(row.how)])
+        .append(": ")
+        .append(row.text)
+        .append("\n");
   }
   return out;
 }

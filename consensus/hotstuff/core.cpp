@@ -5,6 +5,7 @@
 #include "consensus/types/invariant.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <variant>
 
 namespace quorumd::hotstuff {
@@ -377,8 +378,7 @@ void core::follow_chain() {
 }
 
 void core::seat_members() {
-  std::vector<node_id> origins;
-  for (const seat& s : members().seats) origins.push_back(s.id);
+  const auto origins = members().seats | std::views::transform(&seat::id) | std::ranges::to<std::vector>();
   pool_.begin_epoch(origins, members().names_batches ? light_bytes_ / origins.size() : SIZE_MAX, now_);
   known_.begin_epoch();
   sender_.send_probe(others());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace quorumd::health {
 namespace {
@@ -27,7 +28,7 @@ constexpr kind unready(code id, std::string_view name, std::string_view anchor) 
   return {.id = id, .name = name, .anchor = anchor, .fails_readiness = true};
 }
 
-constexpr std::array<kind, static_cast<std::size_t>(code::invalid_messages) + 1> kinds{{
+constexpr std::array<kind, std::to_underlying(code::invalid_messages) + 1> kinds{{
     {code::no_leader, "no_leader", leader_anchor},
     {code::split, "split", "split-two-clusters", alarm::split},
     {code::member_unreachable, "member_unreachable", leader_anchor},

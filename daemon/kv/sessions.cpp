@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -238,10 +239,7 @@ std::uint64_t sessions::recompute_hash() const {
 }
 
 std::vector<std::shared_ptr<const session_record>> sessions::capture() const {
-  std::vector<std::shared_ptr<const session_record>> out;
-  out.reserve(all_.size());
-  for (const auto& [id, s] : all_) out.push_back(s);
-  return out;
+  return all_ | std::views::values | std::ranges::to<std::vector<std::shared_ptr<const session_record>>>();
 }
 
 result<void> sessions::restore(session_record s) {

@@ -66,7 +66,7 @@ class node {
   /// The first group, which is the way to `default`.
   [[nodiscard]] group& the_group() const { return groups_->first(); }
   /// See keyspace_host.
-  void call(std::function<void(keyspace&)> f) const { the_group().call(std::move(f)); }
+  void call(std::move_only_function<void(keyspace&)> f) const { the_group().call(std::move(f)); }
   [[nodiscard]] const wire::local_identity& self() const { return options_.self; }
   [[nodiscard]] const keyspace_directory& keyspaces() const { return *groups_; }
   [[nodiscard]] const group_set& groups() const { return *groups_; }

@@ -5,6 +5,8 @@
 #include "daemon/protocol/field_codec.hpp"
 #include "daemon/protocol/schema/client.capnp.h"
 
+#include <utility>
+
 namespace quorumd::client {
 
 using namespace wire;
@@ -149,7 +151,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const client_error& e) {
                             struct_words<kv::schema::StoreError>;
   append_reply(out, id, words, [&](schema::Reply::Builder to) {
     schema::Error::Builder error = to.initError();
-    error.setCode(static_cast<std::uint8_t>(e.code));
+    error.setCode(std::to_underlying(e.code));
     error.setDetail(static_cast<std::uint8_t>(e.detail));
     copy_text(whole, [&](unsigned n) { return error.initText(n); });
     copy_text(e.leader, [&](unsigned n) { return error.initLeader(n); });

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace quorumd::client {
 
@@ -12,7 +13,7 @@ const char* name_of(timing_mode mode) {
 
 const char* name_of(patience_reason reason) {
   static constexpr std::array names{"configured", "late", "calm", "false_election", "idle", "followers"};
-  return names.at(static_cast<std::size_t>(reason));
+  return names.at(std::to_underlying(reason));
 }
 
 } // namespace quorumd::client

@@ -79,7 +79,7 @@ value compare_of(const kv::compare& c) {
   m.choice("target", c.target, std::array{"VERSION", "CREATE", "MOD", "VALUE", "LEASE"});
   m.choice("result", c.relation, std::array{"EQUAL", "GREATER", "LESS", "NOT_EQUAL"});
   const bool is_value = c.target == kv::compare_target::value;
-  m.set(operands.at(static_cast<std::size_t>(c.target)), is_value ? to_base64(c.value) : std::to_string(c.number));
+  m.set(operands.at(std::to_underlying(c.target)), is_value ? to_base64(c.value) : std::to_string(c.number));
   return m.take();
 }
 

@@ -24,7 +24,7 @@ class early_rights final : public node::keyspace_host {
   }
   void submit(std::vector<node::read_request>& batch) override { next_.submit(batch); }
   void room_returned() override { next_.room_returned(); }
-  void call(std::function<void(node::keyspace&)> f) override { next_.call(std::move(f)); }
+  void call(std::move_only_function<void(node::keyspace&)> f) override { next_.call(std::move(f)); }
   node::keyspace& the_keyspace() override { return next_.the_keyspace(); }
   [[nodiscard]] const node::leader_presence& leader() const override { return next_.leader(); }
   [[nodiscard]] const node::auth_view& auth() const override { return next_.auth(); }

@@ -234,12 +234,10 @@ void admin_requests::pass_on(const request_head& h, Request r) {
   const bool lists_members = rules.bytes_per_member != 0;
   const std::size_t bytes =
       rules.bytes + (lists_members ? rules.bytes_per_member * service_.node().members().size() : 0);
-  // The function is copied on its way, and a request may be large.
-  service_.call(
-      h.id, 0, bytes, lists_members, {h.by, rules.right},
-      [this, h, kept = std::make_shared<const Request>(std::move(r))](node::keyspace& space, const node::reply_to& to) {
-        serve(*kept, admin_call{h, space, {space, h.by}, {service_.outbox(), space, to}, invited_, survey_});
-      });
+  service_.call(h.id, 0, bytes, lists_members, {h.by, rules.right},
+                [this, h, r = std::move(r)](node::keyspace& space, const node::reply_to& to) {
+                  serve(r, admin_call{h, space, {space, h.by}, {service_.outbox(), space, to}, invited_, survey_});
+                });
 }
 
 void admin_requests::take(const request_head& h, client::request_body body) {

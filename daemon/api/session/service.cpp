@@ -265,8 +265,8 @@ bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool 
                          .deadline = session_.loop.now() + timeout,
                          .to = to,
                          .linearizable = a.linearizable};
-  session_.node.call([out = &outbox_, r = std::move(r), ask = std::move(ask)](node::keyspace& space) {
-    space.accounts().gate().judge(r, [out, &space, to = r.to, ask](const node::verdict& v) {
+  session_.node.call([out = &outbox_, r = std::move(r), ask = std::move(ask)](node::keyspace& space) mutable {
+    space.accounts().gate().judge(r, [out, &space, to = r.to, ask = std::move(ask)](const node::verdict& v) {
       if (v) return ask(space, to);
       if (v.refusal)
         out->wrote(to, *v.refusal);

@@ -81,7 +81,7 @@ class service {
   void next_page(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by, const client::range_read& r);
   /// The list is complete, or its client has given up. The group releases its revision.
   void list_ended(std::uint64_t id);
-  using question = std::function<void(node::keyspace&, const node::reply_to&)>;
+  using question = std::move_only_function<void(node::keyspace&, const node::reply_to&) const>;
   /// The caller of a question and the right that it needs. Without that right, the answer is the reason.
   struct access {
     node::credentials_ref by;

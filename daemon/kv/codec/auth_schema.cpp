@@ -3,6 +3,7 @@
 #include <cstring>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -20,7 +21,7 @@ std::size_t behind(const permission& p) {
 }
 
 void fill_permission(schema::Permission::Builder to, const permission& p) {
-  to.setType(static_cast<std::uint8_t>(p.type));
+  to.setType(std::to_underlying(p.type));
   to.setKey(data(p.key));
   if (!p.range_end.empty()) to.setRangeEnd(data(p.range_end));
 }
@@ -226,7 +227,7 @@ std::size_t words_behind(const auth_question& q) {
 }
 
 void fill(schema::AuthQuestion::Builder to, const auth_question& q) {
-  to.setWhat(static_cast<std::uint8_t>(q.what));
+  to.setWhat(std::to_underlying(q.what));
   copy_text(q.name, [&](unsigned n) { return to.initName(n); });
 }
 

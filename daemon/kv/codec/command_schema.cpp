@@ -1,5 +1,6 @@
 #include "daemon/kv/codec/schema.hpp"
 
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -65,7 +66,7 @@ void fill_delete(schema::DeleteRange::Builder to, const delete_range& d) {
 void fill_compare(schema::Compare::Builder to, const compare& c) {
   to.setKey(data(c.key));
   if (!c.range_end.empty()) to.setRangeEnd(data(c.range_end));
-  to.setTarget(static_cast<std::uint8_t>(c.target));
+  to.setTarget(std::to_underlying(c.target));
   to.setRelation(static_cast<std::uint8_t>(c.relation));
   to.setNumber(c.number);
   if (!c.value.empty()) to.setValue(data(c.value));
@@ -158,7 +159,7 @@ checkpoint_leases read_checkpoints(capnp::List<schema::LeaseCheckpoint>::Reader 
 }
 
 void fill_question(schema::LeaseQuestion::Builder to, const lease_question& q) {
-  to.setWhat(static_cast<std::uint8_t>(q.what));
+  to.setWhat(std::to_underlying(q.what));
   to.setId(q.id.value());
   to.setKeys(q.keys);
   if (!q.after.empty()) to.setAfter(data(q.after));
@@ -320,7 +321,7 @@ void fill(schema::Range::Builder to, const range_request& r) {
   to.setKeysOnly(r.keys_only);
   to.setCountOnly(r.count_only);
   to.setSkipCount(r.skip_count);
-  to.setTarget(static_cast<std::uint8_t>(r.target));
+  to.setTarget(std::to_underlying(r.target));
   to.setOrder(static_cast<std::uint8_t>(r.order));
   to.setMinModRevision(r.min_mod_revision.value());
   to.setMaxModRevision(r.max_mod_revision.value());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -208,7 +209,7 @@ error read(schema::StoreError::Reader from) {
   const errc last = errc::is_standby;
   const std::uint8_t code = from.getCode();
   const bool travels =
-      code != 0 && code <= static_cast<std::uint8_t>(last) && code != static_cast<std::uint8_t>(errc::sorted_too_large);
+      code != 0 && code <= std::to_underlying(last) && code != std::to_underlying(errc::sorted_too_large);
   require(travels, codec_errc::unknown_kind, "a store's error is unknown");
   return error(static_cast<errc>(code), number<revision>(from.getBound()));
 }

@@ -12,6 +12,7 @@
 #include <format>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 namespace quorumd::kv {
@@ -216,7 +217,7 @@ struct account_filler {
     schema::SnapshotPermission::Builder made = to.initPermission();
     copy_text(p.role, [&](unsigned n) { return made.initRole(n); });
     schema::Permission::Builder what = made.initPermission();
-    what.setType(static_cast<std::uint8_t>(p.type));
+    what.setType(std::to_underlying(p.type));
     what.setKey(data(std::string_view(p.key)));
     if (!p.range_end.empty()) what.setRangeEnd(data(std::string_view(p.range_end)));
   }

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -197,7 +198,7 @@ std::size_t words_behind(const standby_head& h) {
 }
 
 void fill(schema::StandbyHead::Builder to, const standby_head& h) {
-  to.setPhase(static_cast<std::uint8_t>(h.phase));
+  to.setPhase(std::to_underlying(h.phase));
   to.setRequest(static_cast<std::uint8_t>(h.request));
   to.setSequence(h.sequence);
   to.setCopiedTo(bytes_of_text(h.copied_to));

@@ -115,7 +115,7 @@ std::uint32_t group::take_inboxes() {
 }
 
 bool group::take_calls() {
-  return calls_inbox_.take([this](const auto& f) { f(the_keyspace()); });
+  return calls_inbox_.take([this](auto&& f) { f(the_keyspace()); });
 }
 
 void group::keep_time(std::uint32_t ticks) {

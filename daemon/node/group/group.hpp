@@ -60,7 +60,7 @@ class group final : public keyspace_host {
   void submit(std::vector<write_request>& batch) override { writes_inbox_.push_all(batch); }
   void submit(std::vector<read_request>& batch) override { reads_inbox_.push_all(batch); }
   void room_returned() override { room_inbox_.push({}); }
-  void call(std::function<void(keyspace&)> f) override { calls_inbox_.push(std::move(f)); }
+  void call(std::move_only_function<void(keyspace&)> f) override { calls_inbox_.push(std::move(f)); }
   [[nodiscard]] keyspace& the_keyspace() override { return keyspaces_.root(); }
   [[nodiscard]] group_id group_number() const override { return id_; }
   [[nodiscard]] const leader_presence& leader() const override { return leader_; }
@@ -118,7 +118,7 @@ class group final : public keyspace_host {
   inbox<write_request> writes_inbox_;
   inbox<read_request> reads_inbox_;
   inbox<peer_event> peers_inbox_;
-  inbox<std::function<void(keyspace&)>> calls_inbox_;
+  inbox<std::move_only_function<void(keyspace&)>> calls_inbox_;
   inbox<std::monostate> room_inbox_;
 
   // The turn_context.

@@ -25,7 +25,7 @@ class keyspace_host {
   /// A sink without room (reply_sink::has_room) has some again.
   virtual void room_returned() = 0;
   /// Runs f on the group's loop, in its next turn.
-  virtual void call(std::function<void(keyspace&)> f) = 0;
+  virtual void call(std::move_only_function<void(keyspace&)> f) = 0;
   /// Only on the group's loop.
   [[nodiscard]] virtual keyspace& the_keyspace() = 0;
 

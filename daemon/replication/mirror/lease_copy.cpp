@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <format>
 #include <iterator>
+#include <ranges>
 
 namespace quorumd::mirror {
 namespace {
@@ -32,9 +33,7 @@ std::vector<outcome<Answer>> ask_each(remote& cluster, const char* method, const
 } // namespace
 
 std::vector<std::int64_t> ids_of(const lease_times& leases) {
-  std::vector<std::int64_t> ids;
-  for (const auto& [id, ttl_s] : leases) ids.push_back(id);
-  return ids;
+  return leases | std::views::keys | std::ranges::to<std::vector>();
 }
 
 lease_copy::descriptions lease_copy::describe(remote& cluster, const std::vector<std::int64_t>& ids) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <sstream>
+#include <utility>
 
 namespace quorumd::mirror {
 namespace {
@@ -13,7 +14,7 @@ constexpr std::string_view parts_word = " parts ";
 } // namespace
 
 const char* mark::state_name() const {
-  return phase_names[static_cast<std::size_t>(state)];
+  return phase_names[std::to_underlying(state)];
 }
 
 std::string mark::text() const {

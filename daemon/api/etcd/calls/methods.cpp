@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 
 namespace quorumd::api::etcd {
 namespace {
@@ -106,7 +107,7 @@ constexpr call_of_api all_calls[]{
 /// The rows of `none` and of the three internal methods are empty.
 constexpr auto calls_by_method = [] {
   std::array<call_of_api, methods_known> rows{};
-  for (const call_of_api& c : all_calls) rows[static_cast<std::size_t>(c.what)] = c;
+  for (const call_of_api& c : all_calls) rows[std::to_underlying(c.what)] = c;
   return rows;
 }();
 static_assert(std::ranges::count(calls_by_method, method::none, &call_of_api::what) == 4, "each method needs a row");
@@ -123,9 +124,9 @@ const std::array<std::string, 2>& message_names(method m) {
     std::array<std::array<std::string, 2>, methods_known> names;
     for (const call_of_api& c : all_calls) {
       const std::string package(c.path.substr(1, c.path.rfind('.')));
-      names[static_cast<std::size_t>(c.what)] = {package + std::string(c.request) + "Request",
-                                                 package + std::string(c.response.empty() ? c.request : c.response) +
-                                                     "Response"};
+      names[std::to_underlying(c.what)] = {package + std::string(c.request) + "Request",
+                                           package + std::string(c.response.empty() ? c.request : c.response) +
+                                               "Response"};
     }
     return names;
   }();

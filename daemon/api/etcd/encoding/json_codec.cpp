@@ -13,6 +13,7 @@
 
 #include <format>
 #include <memory>
+#include <utility>
 
 namespace quorumd::api::etcd {
 namespace {
@@ -76,8 +77,8 @@ unsigned http_status_of(grpc_code code) {
 
 std::string json_error(const grpc_status& s) {
   const std::string text = json_string(s.text);
-  return R"({"error":)" + text + R"(,"message":)" + text + R"(,"code":)" +
-         std::to_string(static_cast<std::uint32_t>(s.code)) + "}";
+  return R"({"error":)" + text + R"(,"message":)" + text + R"(,"code":)" + std::to_string(std::to_underlying(s.code)) +
+         "}";
 }
 
 bool json_codec::take(std::span<const std::byte> bytes, std::string& messages) {
@@ -170,7 +171,7 @@ std::string json_codec::answer(std::span<const std::byte> message) const {
 std::string json_codec::last_line(const grpc_status& s) {
   const unsigned status = http_status_of(s.code);
   const auto phrase = boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(status));
-  return R"({"error":{"grpc_code":)" + std::to_string(static_cast<std::uint32_t>(s.code)) + R"(,"http_code":)" +
+  return R"({"error":{"grpc_code":)" + std::to_string(std::to_underlying(s.code)) + R"(,"http_code":)" +
          std::to_string(status) + R"(,"message":)" + json_string(s.text) + R"(,"http_status":)" +
          json_string({phrase.data(), phrase.size()}) + "}}\n";
 }

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <format>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -242,9 +243,7 @@ void watch_stream::cancelled(std::uint64_t tag, revision floor) {
 
 /// The order of the hash table differs between processes, so it must have no effect.
 std::vector<std::int64_t> watch_stream::sorted_ids() const {
-  std::vector<std::int64_t> ids;
-  ids.reserve(watches_.size());
-  for (const auto& [id, w] : watches_) ids.push_back(id);
+  auto ids = watches_ | std::views::keys | std::ranges::to<std::vector>();
   std::ranges::sort(ids);
   return ids;
 }

@@ -253,7 +253,7 @@ void http2_connection::end(std::int32_t id, const grpc_status& s) {
 
   if (s.code == grpc_code::ok && s.text.empty() && http2_.is_answered(id))
     return http2_.end(id, {{"grpc-status", "0"}, {"grpc-message", ""}});
-  const std::string code = std::to_string(static_cast<std::uint32_t>(s.code));
+  const std::string code = std::to_string(std::to_underlying(s.code));
   const std::string text = percent_encoded(s.text);
   if (http2_.is_answered(id)) return http2_.end(id, {{"grpc-status", code}, {"grpc-message", text}});
   http2_.answer(

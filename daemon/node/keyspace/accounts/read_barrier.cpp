@@ -23,7 +23,7 @@ bool read_barrier::gone(const reply_to& to) const {
 void read_barrier::answered(const reply_to& to, request_errc why) {
   entry_.later([this, id = to.id, why] {
     if (why == request_errc::none || failure_ == failure::ends_earlier) return run_up_to(id, why);
-    if (const auto one = waiting_.extract(id)) one.mapped().what(why);
+    if (auto one = waiting_.extract(id)) one.mapped().what(why);
   });
 }
 

@@ -16,7 +16,7 @@ namespace quorumd::node {
 class read_barrier final : public reply_sink {
  public:
   /// Gets `none`, or the reason why the member could not become current.
-  using work = std::function<void(request_errc)>;
+  using work = std::move_only_function<void(request_errc)>;
   /// Which work ends when a read fails.
   enum class failure : std::uint8_t {
     ends_one,     ///< its own: each has a deadline of its own

@@ -55,11 +55,11 @@ bool rights_gate::needs_state(const action_request& r) const {
 void rights_gate::judge(action_request r, receiver then) {
   const bool is_early = (!context_.ready.holds() || !unready_.empty()) && needs_state(r);
   if (!r.linearizable && !is_early) return judge_soon(std::move(r), std::move(then));
-  const auto go_on = [this, r, then = std::move(then)](request_errc why) {
+  auto go_on = [this, r, then = std::move(then)](request_errc why) mutable {
     if (why != request_errc::none) return then({.undecided = why});
-    judge_soon(r, then);
+    judge_soon(r, std::move(then));
   };
-  (r.linearizable ? strict_ : unready_).add(go_on, r.deadline, r.to);
+  (r.linearizable ? strict_ : unready_).add(std::move(go_on), r.deadline, r.to);
 }
 
 void rights_gate::judge_soon(action_request r, receiver then) {
@@ -108,20 +108,21 @@ bool rights_gate::passes(write_request& r) {
 
 /// This member may lag, even if it believes that it leads. So only a current state refuses.
 void rights_gate::decide_when_current(write_request r, std::string token) {
-  const auto held = std::make_shared<write_request>(std::move(r));
   const auto counted = waiting_by_token_.try_emplace(std::move(token)).first;
   ++counted->second;
-  const auto decide_again = [this, held, counted](request_errc why) {
+  const coro::time_point deadline = std::min(r.deadline, r.leader_by);
+  const reply_to to = r.to;
+  auto decide_again = [this, held = std::move(r), counted](request_errc why) mutable {
     if (--counted->second == 0) waiting_by_token_.erase(counted);
-    if (why != request_errc::none) return context_.sinks.failed(held->to, why);
-    const auto c = kv::decode_command(std::as_const(held->command).payload());
-    const auto allowed = guard_.check(c->by, held->by ? std::string_view(held->by->from) : "", &c->what);
-    if (!allowed) return context_.sinks.wrote(held->to, allowed.error());
+    if (why != request_errc::none) return context_.sinks.failed(held.to, why);
+    const auto c = kv::decode_command(std::as_const(held.command).payload());
+    const auto allowed = guard_.check(c->by, held.by ? std::string_view(held.by->from) : "", &c->what);
+    if (!allowed) return context_.sinks.wrote(held.to, allowed.error());
     lets_in_ = true;
-    context_.entry.admit(std::move(*held));
+    context_.entry.admit(std::move(held));
     lets_in_ = false;
   };
-  strict_.add(decide_again, std::min(held->deadline, held->leader_by), held->to);
+  strict_.add(std::move(decide_again), deadline, to);
 }
 
 /// Sessions and leases need only a user. Users without a role get them only while half of the table is free.

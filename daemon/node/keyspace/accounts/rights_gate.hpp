@@ -36,7 +36,7 @@ struct verdict {
 /// Belongs to the group's loop.
 class rights_gate {
  public:
-  using receiver = std::function<void(const verdict&)>;
+  using receiver = std::move_only_function<void(const verdict&) const>;
   rights_gate(const keyspace_context& c, access_guard& guard);
 
   /// Runs `then` at once or later. The requests of one stream of watches keep their order.

@@ -55,8 +55,8 @@ void tenant::change(const client::keyspace_record& to) {
   record_.state = to.state;
 }
 
-void tenant::call(std::function<void(keyspace&)> f) {
-  context_.later([self = shared_from_this(), f = std::move(f)] {
+void tenant::call(std::move_only_function<void(keyspace&)> f) {
+  context_.later([self = shared_from_this(), f = std::move(f)]() mutable {
     self->context_.scheduler.wake(*self->keyspace_);
     f(*self->keyspace_);
   });

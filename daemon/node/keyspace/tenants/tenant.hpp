@@ -30,7 +30,7 @@ class tenant final : public keyspace_host, public std::enable_shared_from_this<t
   void submit(std::vector<write_request>& batch) override { pass_on(batch); }
   void submit(std::vector<read_request>& batch) override { pass_on(batch); }
   void room_returned() override { context_.host.room_returned(); }
-  void call(std::function<void(keyspace&)> f) override;
+  void call(std::move_only_function<void(keyspace&)> f) override;
   [[nodiscard]] keyspace& the_keyspace() override { return *keyspace_; }
   [[nodiscard]] group_id group_number() const override { return context_.host.group_number(); }
   [[nodiscard]] kv::keyspace_id keyspace_id() const override { return id_; }
