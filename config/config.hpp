@@ -38,9 +38,6 @@ struct member {
 
 enum class log_level : std::uint8_t { trace, debug, info, warn, error };
 enum class log_format : std::uint8_t { text, json };
-/// Compression of data for other members.
-enum class compression : std::uint8_t { none, zstd };
-enum class snapshot_format : std::uint8_t { packed, plain };
 enum class timing_use : std::uint8_t { fixed, advise, measured };
 enum class timing_policy : std::uint8_t { constant, learned };
 
@@ -113,7 +110,6 @@ struct raft_settings {
   std::uint64_t inflight_bytes_max = 8 * mib;
   std::uint64_t uncommitted_bytes_max = 64 * mib;
   std::uint64_t cache_bytes_max = 32 * mib;
-  compression snapshot_compression = compression::zstd;
   friend bool operator==(const raft_settings&, const raft_settings&) = default;
 };
 
@@ -130,11 +126,10 @@ struct storage_settings {
   std::uint64_t snapshot_every_bytes = 256 * mib;
   std::uint64_t snapshot_every_entries = 1'000'000; ///< applied entries between snapshots
   std::uint64_t snapshot_rate = 0;                  ///< bytes a second; 0: as fast as the disk and the log allow
-  config::snapshot_format snapshot_format = config::snapshot_format::packed;
-  std::uint64_t trailing_entries = 10'000; ///< entries before a snapshot that stay in the log
-  std::uint64_t trailing_bytes = 64 * mib; ///< their disk space
-  std::uint64_t reserve_bytes = 128 * mib; ///< reserved disk space; when less is free, puts are refused
-  std::uint64_t quota_bytes = 4 * gib;     ///< memory of the store, above which puts are refused; 0: no limit
+  std::uint64_t trailing_entries = 10'000;          ///< entries before a snapshot that stay in the log
+  std::uint64_t trailing_bytes = 64 * mib;          ///< their disk space
+  std::uint64_t reserve_bytes = 128 * mib;          ///< reserved disk space; when less is free, puts are refused
+  std::uint64_t quota_bytes = 4 * gib;              ///< memory of the store, above which puts are refused; 0: no limit
   std::chrono::milliseconds consistency_check{10'000}; ///< interval of comparisons with the other members; 0: never
   friend bool operator==(const storage_settings&, const storage_settings&) = default;
 };

@@ -235,8 +235,7 @@ raft:
   # Maximum bytes of recent entries in memory, for followers and until they are applied. Older entries are
   # read from the log. (1MiB to 16GiB)
   # cache_bytes_max: 32MiB
-  # Compression of a plain snapshot from earlier data when this node sends it. Packed ones are compressed
-  # already. (none, zstd)
+  # Has no effect, and keeps the files of 0.8.0 valid. (zstd, none)
   # snapshot_compression: zstd
 
 # HotStuff, if cluster.protocol chooses it.

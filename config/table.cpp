@@ -26,9 +26,14 @@ constexpr milliseconds seconds(std::int64_t n) {
   (choice_value{type, words, [](const settings& s) { return static_cast<std::size_t>(s.setting); },                    \
                 [](settings& s, std::size_t i) { s.setting = static_cast<decltype(s.setting)>(i); }})
 
+/// A key that only keeps older files valid. It accepts its words, and stores nothing.
+constexpr choice_value without_effect(const char* type, std::span<const std::string_view> words) {
+  return {type, words, [](const settings&) { return std::size_t{0}; }, [](settings&, std::size_t) {}};
+}
+
 constexpr std::string_view level_words[]{"trace", "debug", "info", "warn", "error"};
 constexpr std::string_view log_format_words[]{"text", "json"};
-constexpr std::string_view compression_words[]{"none", "zstd"};
+constexpr std::string_view compression_words[]{"zstd", "none"};
 constexpr std::string_view snapshot_format_words[]{"packed", "plain"};
 constexpr std::string_view timing_words[]{"fixed", "advise", "measured"};
 constexpr std::string_view timing_policy_words[]{"constant", "learned"};
@@ -242,8 +247,8 @@ const key_spec key_specs[] = {
     {"raft.cache_bytes_max", size_value{AT(raft.cache_bytes_max), 1 * mib, 16 * gib},
      "Maximum bytes of recent entries in memory, for followers and until they are applied. Older entries are read from "
      "the log"},
-    {"raft.snapshot_compression", CHOICE(raft.snapshot_compression, "compression", compression_words),
-     "Compression of a plain snapshot from earlier data when this node sends it. Packed ones are compressed already"},
+    {"raft.snapshot_compression", without_effect("compression", compression_words),
+     "Has no effect, and keeps the files of 0.8.0 valid"},
 
     {"hotstuff.timeout", duration_value{AT(hotstuff.timeout), ms(50), seconds(10)},
      "A member gives up on a leader that has not committed a write for this long. Use the same on all members, and at "
@@ -264,7 +269,7 @@ const key_spec key_specs[] = {
      "Maximum bytes per second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots also "
      "slow down while the log's syncs take longer than usual. Both limits are lifted while disk space or memory is "
      "short, and after the log has grown by three intervals between snapshots"},
-    {"storage.snapshot_format", CHOICE(storage.snapshot_format, "format", snapshot_format_words),
+    {"storage.snapshot_format", without_effect("format", snapshot_format_words),
      "Has no effect, and keeps the files of 0.8.0 valid. Snapshots are packed under Raft, and plain under HotStuff"},
     {"storage.trailing_entries", count_value{AT(storage.trailing_entries), 0, 100'000'000},
      "Number of entries before a snapshot that stay in the log. A follower that was away briefly then needs no "

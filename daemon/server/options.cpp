@@ -142,7 +142,6 @@ node::node_options node_options_of(const config::settings& s) {
   o.group.snapshots.stagger = o.self.id.value();
   o.group.snapshots.uses_tls = uses_tls(s.tls);
   o.group.consistency.every = s.storage.consistency_check;
-  o.group.transfers.pack = s.raft.snapshot_compression == config::compression::zstd;
   return o;
 }
 

@@ -295,7 +295,7 @@ void name_readings(namer& n, const raw_report& r, const wire::local_identity& se
   n.now("log.segments_removed", r.log_stats.segments_removed);
   n.now("log.moved_bytes", r.log_stats.moved_bytes);
   n.now("snapshot.sent_bytes", r.group.snapshots_sent.file_bytes);
-  n.now("snapshot.sent_wire_bytes", r.group.snapshots_sent.wire_bytes);
+  n.now("snapshot.sent_wire_bytes", r.group.snapshots_sent.file_bytes);
   n.now("snapshot.known_bytes", r.group.snapshots_sent.known_bytes);
   // A node that started after the last backup does not know its time. It then reports none instead of a wrong one.
   if (const std::uint64_t ms = std::max(r.group.snapshots_sent.copied_unix_ms, r.row.archived_ms); ms != 0)

@@ -18,7 +18,7 @@ GROUPS = 4
 NAMES = tuple(f"k{n}" for n in range(16))
 SETTINGS = (f"keyspaces.groups={GROUPS}", "runtime.loops=2", "storage.snapshot_every_entries=100",
             "storage.trailing_entries=10")
-SLOW = ("storage.snapshot_rate=1MiB", "storage.trailing_bytes=0", "raft.snapshot_compression=none")
+SLOW = ("storage.snapshot_rate=1MiB", "storage.trailing_bytes=0")
 
 
 class GroupCluster(Cluster):

@@ -308,7 +308,6 @@ std::string describe(const plan& p) {
   number("window", p.group.transfers.window_bytes);
   number("checked bytes", p.group.transfers.slice_bytes);
   number("delegated", p.group.transfers.delegate ? 1 : 0);
-  number("packers", p.packers & 0xff);
   number("log: segment", p.wal.segment_bytes);
   number("batch", p.wal.batch_bytes_max);
   number("queued", p.wal.queued_bytes_max);
@@ -401,7 +400,6 @@ plan draw_plan(const seeds& s) {
   o.load.fixed_lease = root.fork(74).coin();
   prng watches = root.fork(26);
   o.load.watchers = watches.below(4) == 0 ? 0 : watches.between(1, 4);
-  o.packers = root.fork(23).next();
   o.adds_witnesses = root.fork(24).coin();
   o.first_witness = o.adds_witnesses && (o.spares != 0 ? root.fork(43).coin() : root.fork(43).below(4) == 0);
   o.load.hoards_answers = root.fork(71).below(4) == 0;

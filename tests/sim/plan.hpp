@@ -142,7 +142,6 @@ struct plan {
   std::int64_t drift_most_per_mille = 0; ///< drift of a node's clock, in either direction
   bool staggered = true;                 ///< the members take snapshots at different times
   std::uint64_t absent = 0;              ///< members that are away until the cluster is healed
-  std::uint64_t packers = 0;             ///< one bit for each member that compresses its snapshots
   coro::duration visit_cost{};           ///< for one visited record
   network_options network;
   std::optional<weather_options> weather{}; ///< until the cluster is healed

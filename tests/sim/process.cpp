@@ -96,7 +96,6 @@ storage::result<void> process::open(node::peer_repair* repair) {
   prng leases(draw(seams_.clock, id_, start_, 5));
   if (leases.per_mille(plan_.leases_per_mille)) o.group.raft.lease_ticks = plan_.lease_ticks;
   o.group.id_of = [](std::string_view name, log_index) { return node_id(std::strtoull(name.data() + 1, nullptr, 10)); };
-  o.group.transfers.pack = (plan_.packers >> id_.value() % 64 & 1) != 0;
   if (plan_.staggered) o.group.snapshots.stagger = id_.value();
   if (file_ != nullptr) file_->apply(o);
   for (extension* const e : extensions_) e->configure(o);

@@ -1,7 +1,11 @@
 quorumd_library(memory_files SOURCES memory_files.cpp USES quorumd_storage)
 quorumd_library(bug_names SOURCES bug_names.cpp USES quorumd_types)
 quorumd_library(named_network SOURCES named_network.cpp USES quorumd_coro)
-quorumd_library(samples SOURCES client_sample.cpp dump.cpp sample.cpp USES quorumd_types quorumd_raft quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire)
+pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+quorumd_library(packed_frame SOURCES packed_frame.cpp USES quorumd_wire)
+quorumd_links(packed_frame PkgConfig::ZSTD)
+quorumd_library(samples SOURCES client_sample.cpp dump.cpp sample.cpp USES quorumd_types quorumd_raft quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire
+  quorumd_packed_frame)
 quorumd_test(support SOURCES memory_files_test.cpp USES quorumd_memory_files)
 quorumd_library(every_call SOURCES every_call.cpp USES quorumd_api quorumd_etcd_messages)
 quorumd_library(chartered_store SOURCES chartered_store.cpp USES quorumd_node_hotstuff quorumd_memory_files)

@@ -1,6 +1,6 @@
 #include "tests/support/sample.hpp"
 
-#include "wire/chunk_packing.hpp"
+#include "tests/support/packed_frame.hpp"
 
 #include <algorithm>
 
@@ -243,7 +243,7 @@ snapshot_chunk sampler::packed_chunk() {
   snapshot_chunk m{.group = group_id(number()), .term = term(number()), .mark = mark(), .transfer = random_()};
   m.offset = below(1000000);
   const std::string plain(100 + below(snapshot_chunk_bytes_max - 99), static_cast<char>('a' + below(26)));
-  m.bytes = *chunk_packer().pack(std::as_bytes(std::span(plain)));
+  m.bytes = packed_frame(std::as_bytes(std::span(plain)));
   m.packed_of = plain.size();
   m.last = coin();
   m.total_bytes = m.offset + plain.size() + (m.last ? 0 : 1 + below(1000));

@@ -1,8 +1,8 @@
 #include "wire/chunk_packing.hpp"
 
-#include <doctest/doctest.h>
+#include "tests/support/packed_frame.hpp"
 
-#include <zstd.h>
+#include <doctest/doctest.h>
 
 #include <algorithm>
 #include <random>
@@ -13,6 +13,7 @@ namespace chunk_packing_test {
 
 using namespace quorumd;
 using namespace quorumd::wire;
+using quorumd::testing::packed_frame;
 
 namespace {
 
@@ -33,13 +34,6 @@ std::string noise(std::size_t bytes) {
   std::string text(bytes, ' ');
   for (char& c : text) c = static_cast<char>(random());
   return text;
-}
-
-/// Compresses the bytes into a frame with zstd alone.
-std::string frame_of(const std::string& plain) {
-  std::string frame(ZSTD_compressBound(plain.size()), '\0');
-  frame.resize(ZSTD_compress(frame.data(), frame.size(), plain.data(), plain.size(), 1));
-  return frame;
 }
 
 snapshot_chunk chunk_of(std::span<const std::byte> frame, std::size_t packed_of) {
@@ -65,35 +59,17 @@ bool says(const std::string& text, const char* part) {
 
 } // namespace
 
-// Each chunk is a separate frame, so it can be read in any order, and by zstd alone.
+// Each chunk is a separate frame, so it can be read in any order.
 TEST_CASE("packed chunks are restored independently") {
-  chunk_packer packer;
   chunk_unpacker unpacker;
   std::vector<std::string> plain{records(snapshot_chunk_bytes_max), records(100), std::string(1000, 'x')};
   std::vector<shared_bytes> packed;
-  for (const std::string& p : plain) {
-    auto frame = packer.pack(bytes_of(p));
-    REQUIRE(frame.has_value());
-    CHECK(frame->bytes.size() < p.size());
-    packed.push_back(*std::move(frame));
-  }
+  for (const std::string& p : plain) packed.push_back(packed_frame(bytes_of(p)));
   for (const std::size_t i : {2, 0, 1, 0}) {
     const auto back = unpacker.unpack(chunk_of(packed[i].bytes, plain[i].size()));
     REQUIRE(back.has_value());
     CHECK(std::ranges::equal(*back, bytes_of(plain[i])));
   }
-  CHECK(packed[0].bytes.size() < snapshot_chunk_bytes_max / 4);
-  std::string alone(plain[0].size(), '\0');
-  CHECK(ZSTD_decompress(alone.data(), alone.size(), packed[0].bytes.data(), packed[0].bytes.size()) == alone.size());
-  CHECK(alone == plain[0]);
-}
-
-TEST_CASE("a chunk that would not shrink is not packed") {
-  chunk_packer packer;
-  CHECK_FALSE(packer.pack(bytes_of(noise(snapshot_chunk_bytes_max))).has_value());
-  CHECK_FALSE(packer.pack(bytes_of("ab")).has_value());
-  CHECK_FALSE(packer.pack({}).has_value());
-  CHECK(packer.pack(bytes_of(records(1000))).has_value());
 }
 
 TEST_CASE("a chunk that is not packed is returned unchanged") {
@@ -107,24 +83,22 @@ TEST_CASE("a chunk that is not packed is returned unchanged") {
 // The unpacker never allocates more than the announced size, nor more than the maximum of a chunk.
 TEST_CASE("a frame with more or fewer bytes than announced is refused") {
   const std::string plain = records(5000);
-  const std::string frame = frame_of(plain);
-  CHECK(refusal(bytes_of(frame), 5000).empty());
-  CHECK(says(refusal(bytes_of(frame), 4999), "too small"));
-  CHECK(says(refusal(bytes_of(frame), 5001), "5001 bytes were announced, and there are 5000"));
-  CHECK(says(refusal(bytes_of(frame), snapshot_chunk_bytes_max + 1), "more bytes than the maximum of a chunk"));
-  const std::string bomb = frame_of(std::string(std::size_t{64} << 20, '\0'));
-  REQUIRE(bomb.size() < snapshot_chunk_bytes_max);
-  CHECK(says(refusal(bytes_of(bomb), snapshot_chunk_bytes_max), "too small"));
+  const shared_bytes frame = packed_frame(bytes_of(plain));
+  CHECK(refusal(frame.bytes, 5000).empty());
+  CHECK(says(refusal(frame.bytes, 4999), "too small"));
+  CHECK(says(refusal(frame.bytes, 5001), "5001 bytes were announced, and there are 5000"));
+  CHECK(says(refusal(frame.bytes, snapshot_chunk_bytes_max + 1), "more bytes than the maximum of a chunk"));
+  const shared_bytes bomb = packed_frame(bytes_of(std::string(std::size_t{64} << 20, '\0')));
+  REQUIRE(bomb.bytes.size() < snapshot_chunk_bytes_max);
+  CHECK(says(refusal(bomb.bytes, snapshot_chunk_bytes_max), "too small"));
 }
 
 // The frame's checksum detects any changed bit.
 TEST_CASE("a damaged frame is refused, and the unpacker still accepts good ones") {
-  chunk_packer packer;
   chunk_unpacker unpacker;
   const std::string plain = records(3000);
-  const auto packed = packer.pack(bytes_of(plain));
-  REQUIRE(packed.has_value());
-  const std::vector<std::byte> sound(packed->bytes.begin(), packed->bytes.end());
+  const shared_bytes packed = packed_frame(bytes_of(plain));
+  const std::vector<std::byte> sound(packed.bytes.begin(), packed.bytes.end());
   for (std::size_t bit = 0; bit < sound.size() * 8; ++bit) {
     CAPTURE(bit);
     std::vector<std::byte> damaged = sound;

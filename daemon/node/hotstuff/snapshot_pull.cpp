@@ -144,7 +144,6 @@ coro::task<void> snapshot_lender::serve(node_id to, piece_request r) {
   if (opened) l.file = folder_.leftovers.shared(std::move(opened));
   snapshot_traffic& sent = turn_.stages.metrics().snapshots_sent;
   sent.file_bytes += piece.size();
-  sent.wire_bytes += piece.size();
   lanes_.send({&to, 1}, encode_side(snapshot_piece{r, std::move(piece)}), wire::traffic::bulk);
 }
 

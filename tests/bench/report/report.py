@@ -31,7 +31,6 @@ PLOTS = {
     "coalescing": Plot("coalescing", "messages/s", "Messages a second (more is better)", "batches of {}"),
     "heartbeats": Plot("heartbeats", "CPU (ms/s)", "CPU for heartbeats, ms a second (less is better)", "groups: {}"),
     "locks": Plot("locks", "puts/s", "Puts a second (more is better)", "clients: {}"),
-    "compression": Plot("compression", "time (ms)", "Time for 4 MiB at 100 Mbit/s, ms (less is better)", "{}"),
 }
 
 

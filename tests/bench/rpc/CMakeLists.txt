@@ -5,7 +5,6 @@ endif()
 
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(absl REQUIRED)
-pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(TCMALLOC REQUIRED IMPORTED_TARGET libtcmalloc) # all ways use the daemon's allocator
 find_program(FLATC_EXECUTABLE flatc REQUIRED)
 
@@ -21,10 +20,10 @@ quorumd_schema(bench_rpc append)
 
 add_executable(bench_rpc
   main.cpp table.cpp processes.cpp usage.cpp messages.cpp blocking.cpp streams.cpp call_load.cpp codecs.cpp appends.cpp
-  calls.cpp encodings.cpp round_trip.cpp coalescing.cpp heartbeats.cpp locks.cpp compression.cpp
+  calls.cpp encodings.cpp round_trip.cpp coalescing.cpp heartbeats.cpp locks.cpp
   ${generated}/append.pb.cc ${generated}/append_generated.h)
 target_link_libraries(bench_rpc PRIVATE quorumd_flags quorumd_wire quorumd_bench_rpc_schema Boost::json absl::strings
-  protobuf::libprotobuf PkgConfig::ZSTD PkgConfig::TCMALLOC)
+  protobuf::libprotobuf PkgConfig::TCMALLOC)
 quorumd_optimize(bench_rpc hot)
 # usage.cpp counts these system calls.
 foreach(call send sendmsg recv recvmsg epoll_wait epoll_ctl timerfd_settime)

@@ -25,7 +25,6 @@ constexpr problem problems[] = {
     {"coalescing", "One write for each message, or coalesced writes", coalescing},
     {"heartbeats", "One heartbeat message for each group, or one for each peer", heartbeats},
     {"locks", "One lock around the state, or one owner loop", locks},
-    {"compression", "Compression of bulk traffic on a line of 100 Mbit/s", compression},
 };
 
 void print_help(std::FILE* to) {

@@ -11,6 +11,5 @@ void round_trip(table& t);
 void coalescing(table& t);
 void heartbeats(table& t);
 void locks(table& t);
-void compression(table& t);
 
 } // namespace quorumd::bench

@@ -1,5 +1,5 @@
 quorumd_test(daemon/api SOURCES budget_test.cpp client_memory_test.cpp client_port_test.cpp forward_test.cpp http_heads_test.cpp http_test.cpp leases_test.cpp members_test.cpp metrics_test.cpp sessions_test.cpp snapshot_test.cpp snapshot_transfer_test.cpp admins_test.cpp tenants_test.cpp traffic_sketch_test.cpp watch_waits_test.cpp websocket_test.cpp
-  USES quorumd_types quorumd_coro quorumd_raft quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_api quorumd_node_rig
+  USES quorumd_types quorumd_coro quorumd_raft quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_api quorumd_node_rig quorumd_packed_frame
        quorumd_raw_client quorumd_named_network
   LABELS pool)
 

@@ -2,6 +2,7 @@
 #include "daemon/node/state/snapshots/state_writer.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/support/named_network.hpp"
+#include "tests/support/packed_frame.hpp"
 #include "wire/chunk_packing.hpp"
 #include "wire/transport.hpp"
 
@@ -204,15 +205,13 @@ struct sent_file {
     mark = info.mark;
     bytes = files.contents(written->path);
   }
-  /// A compressed chunk of the file.
+  /// A compressed chunk of the file, as a member of 0.8.0 sends it.
   [[nodiscard]] wire::snapshot_chunk chunk(std::uint64_t transfer, std::size_t offset) {
     wire::snapshot_chunk c{.group = group_id(1), .term = term(5), .mark = mark, .transfer = transfer};
     c.offset = offset;
     c.total_bytes = bytes.size();
     const auto plain = std::span(bytes).subspan(offset, std::min(bytes.size() - offset, std::size_t{65536}));
-    auto packed = packer.pack(plain);
-    REQUIRE(packed.has_value());
-    c.bytes = *std::move(packed);
+    c.bytes = testing::packed_frame(plain);
     c.packed_of = plain.size();
     c.last = offset + plain.size() == bytes.size();
     return c;
@@ -220,7 +219,6 @@ struct sent_file {
 
   snapshot_mark mark;
   std::vector<std::byte> bytes;
-  wire::chunk_packer packer;
 };
 
 } // namespace

@@ -21,7 +21,7 @@ quorumd_test(node
           group/batch_merger_test.cpp raft/writes/forwarder_test.cpp
           common/requests/reply_estimate_test.cpp raft/writes/write_path_test.cpp raft/writes/forward_replies_test.cpp
           control/members/member_memory_test.cpp control/members/membership_guard_test.cpp
-  USES quorumd_node quorumd_memory_files
+  USES quorumd_node quorumd_memory_files quorumd_packed_frame
   TIMEOUT 300)
 set_source_files_properties(state/recovery/directory_upgrade_test.cpp PROPERTIES
   COMPILE_DEFINITIONS "QUORUMD_FIXTURES=\"${PROJECT_SOURCE_DIR}/tests/cluster/fixtures\"")

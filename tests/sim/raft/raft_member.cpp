@@ -103,9 +103,7 @@ void raft_member::snapshot_send_ended(node_id to, log_index, const std::string& 
   if (host.crashed) return;
   const node::snapshot_traffic before =
       std::exchange(sent_, host.proc->the_node().the_group().metrics().snapshots_sent);
-  const std::uint64_t bytes = sent_.file_bytes - before.file_bytes;
-  const std::uint64_t saved = bytes - (sent_.wire_bytes - before.wire_bytes);
-  counters_[saved != 0 ? counter::snapshot_bytes_packed : counter::snapshot_bytes_plain] += saved != 0 ? saved : bytes;
+  counters_[counter::snapshot_bytes_sent] += sent_.file_bytes - before.file_bytes;
   counters_[counter::snapshot_bytes_known] += sent_.known_bytes - before.known_bytes;
 }
 

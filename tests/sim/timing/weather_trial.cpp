@@ -30,7 +30,6 @@ plan plan_of_trial(const weather_trial& t) {
   p.network.write_max = 1400;
   p.group.snapshots.every_entries = 100;
   p.group.snapshots.trailing_entries = 0;
-  p.group.transfers.pack = false;
   p.group.transfers.delegate = false;
   return p;
 }
@@ -80,7 +79,7 @@ class trial_run final : private cluster::listener {
 
   [[nodiscard]] bool sent_slow_snapshots() const {
     const std::uint64_t installed = counters_[counter::snapshots_installed];
-    return installed != 0 && counters_[counter::snapshot_bytes_plain] >= installed * plan_.network.bytes_a_second;
+    return installed != 0 && counters_[counter::snapshot_bytes_sent] >= installed * plan_.network.bytes_a_second;
   }
 
   /// The largest one; 0 if no leader serves that has a follower.

@@ -55,7 +55,6 @@ void other_settings::configure(node::node_options& o) {
   g.raft.cache_bytes_max = p.pick(std::array<std::size_t, 2>{0, 1U << 20U});
   g.snapshots.every_entries = p.between(g.snapshots.every_entries / 2, 4 * g.snapshots.every_entries);
   g.snapshots.trailing_entries = p.below(100);
-  g.transfers.pack = p.coin();
   g.groups = p.between(1, 4);
   // The stored settings stay in force.
   g.initial.keep_revisions = p.between(1, 100);

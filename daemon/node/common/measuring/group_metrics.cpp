@@ -30,7 +30,6 @@ void group_metrics::add(const group_metrics& other) {
       peers.insert(own, its);
   }
   snapshots_sent.file_bytes += other.snapshots_sent.file_bytes;
-  snapshots_sent.wire_bytes += other.snapshots_sent.wire_bytes;
   snapshots_sent.known_bytes += other.snapshots_sent.known_bytes;
   slow_applies += other.slow_applies;
   late_heartbeats += other.late_heartbeats;

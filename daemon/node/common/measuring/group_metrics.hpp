@@ -12,7 +12,6 @@ namespace quorumd::node {
 /// The snapshots that this node has sent since its start.
 struct snapshot_traffic {
   std::uint64_t file_bytes = 0;       ///< sizes of their files
-  std::uint64_t wire_bytes = 0;       ///< sizes in messages: fewer if packed
   std::uint64_t known_bytes = 0;      ///< not sent, because the receivers had them
   std::uint64_t copied_unix_ms = 0;   ///< when a client last copied a whole snapshot; 0: never
   std::uint64_t archived_unix_ms = 0; ///< see client::status_row::archived_ms

@@ -180,8 +180,6 @@ coro::task<void> snapshot_sender::wait_for_newer(transfer& t) {
 
 coro::task<void> snapshot_sender::send_chunks(node_id to, transfer& t, storage::snapshot_reader& reader) {
   std::uint64_t& offset = t.sent;
-  std::optional<wire::chunk_packer> packer;
-  if (transfer_options_.pack) packer.emplace();
   known_blocks known(reader.blocks());
   std::deque<std::uint64_t> under_way; // the ends of the chunks
   while (!t.ended()) {
@@ -194,10 +192,9 @@ coro::task<void> snapshot_sender::send_chunks(node_id to, transfer& t, storage::
       continue;
     }
     t.waits_since.reset();
-    auto read = [&reader, &packer, &known, offset, at_most = transfer_options_.chunk_bytes,
-                 heads = std::exchange(t.known, {})] {
+    auto read = [&reader, &known, offset, at_most = transfer_options_.chunk_bytes, heads = std::exchange(t.known, {})] {
       known.add(heads);
-      return read_part(reader, offset, at_most, packer, known);
+      return read_part(reader, offset, at_most, known);
     };
     auto next = co_await folder_.on_worker(std::move(read));
     if (!next) {
@@ -209,7 +206,6 @@ coro::task<void> snapshot_sender::send_chunks(node_id to, transfer& t, storage::
     under_way.push_back(offset);
     snapshot_traffic& sent = turn_.stages.metrics().snapshots_sent;
     (next->known ? sent.known_bytes : sent.file_bytes) += next->file_bytes;
-    if (!next->known) sent.wire_bytes += next->bytes.bytes.size();
     transport_.send(to, wire::snapshot_chunk{.group = core_.group(),
                                              .term = t.term,
                                              .leader = t.leader,
@@ -219,7 +215,6 @@ coro::task<void> snapshot_sender::send_chunks(node_id to, transfer& t, storage::
                                              .total_bytes = t.total,
                                              .last = offset == t.total,
                                              .bytes = std::move(next->bytes),
-                                             .packed_of = next->packed ? next->file_bytes : 0,
                                              .known_bytes = next->known ? next->file_bytes : 0});
   }
   t.waits_since.reset();

@@ -3,7 +3,6 @@
 #include "consensus/types/little_endian.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace quorumd::node {
 namespace {
@@ -17,7 +16,7 @@ snapshot_part named(const known_blocks::stretch& s) {
     store_le(at, head);
     at += head_bytes;
   }
-  return {.bytes = {chunk, {chunk.data(), at}}, .file_bytes = s.bytes, .packed = false, .known = true};
+  return {.bytes = {chunk, {chunk.data(), at}}, .file_bytes = s.bytes, .known = true};
 }
 } // namespace
 
@@ -64,7 +63,7 @@ storage::result<known_blocks::stretch> known_blocks::next(std::uint64_t offset, 
 }
 
 storage::result<snapshot_part> read_part(storage::snapshot_reader& from, std::uint64_t offset, std::size_t at_most,
-                                         std::optional<wire::chunk_packer>& packer, known_blocks& known) {
+                                         known_blocks& known) {
   const auto stretch = known.next(offset, at_most);
   if (!stretch) return stretch.error();
   if (!stretch->known.empty()) return named(*stretch);
@@ -75,13 +74,7 @@ storage::result<snapshot_part> read_part(storage::snapshot_reader& from, std::ui
   if (!n) return n.error();
   if (*n == 0)
     return storage::error(storage::error_code::corrupt, from.path(), "the snapshot became shorter").at(offset);
-  snapshot_part part{.bytes = {chunk, {chunk.data(), *n}}, .file_bytes = *n};
-  if (!packer || from.info().is_packed) return part;
-  if (auto packed = packer->pack(part.bytes.bytes)) {
-    part.bytes = *std::move(packed);
-    part.packed = true;
-  }
-  return part;
+  return snapshot_part{.bytes = {chunk, {chunk.data(), *n}}, .file_bytes = *n};
 }
 
 storage::result<void> write_chunk(storage::snapshot_receiver& to, wire::chunk_unpacker& unpacker,

@@ -11,8 +11,7 @@
 
 namespace quorumd::node {
 
-// Between a snapshot's file and the chunks in which it travels. Blocking, and packing takes time: for the snapshot
-// worker.
+// Between a snapshot's file and the chunks in which it travels. Blocking: for the snapshot worker.
 
 /// The blocks of a file that its receiver already has. They are not sent.
 class known_blocks {
@@ -43,14 +42,12 @@ class known_blocks {
 struct snapshot_part {
   wire::shared_bytes bytes;
   std::uint64_t file_bytes = 0; ///< 0: ask again
-  bool packed = false;
-  bool known = false; ///< `bytes` are the heads of blocks
+  bool known = false;           ///< `bytes` are the heads of blocks
 };
-/// At most so many bytes of the file from the offset on, packed if there is a packer and that saves bytes, or the heads
-/// of blocks that the receiver has. `corrupt` if the file ends before the offset.
+/// At most so many bytes of the file from the offset on, or the heads of blocks that the receiver has. `corrupt` if
+/// the file ends before the offset.
 [[nodiscard]] storage::result<snapshot_part> read_part(storage::snapshot_reader& from, std::uint64_t offset,
-                                                       std::size_t at_most, std::optional<wire::chunk_packer>& packer,
-                                                       known_blocks& known);
+                                                       std::size_t at_most, known_blocks& known);
 
 /// Writes the content of a chunk; see snapshot_receiver::write(). A chunk that cannot be unpacked is `corrupt`, and
 /// nothing of it is written.

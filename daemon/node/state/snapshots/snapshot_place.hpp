@@ -23,7 +23,6 @@ struct snapshot_transfer_options {
   std::size_t chunk_bytes = wire::snapshot_chunk_bytes_max;
   std::uint64_t window_bytes = std::uint64_t{1} << 20; ///< sent and not yet acknowledged
   std::size_t slice_bytes = std::size_t{4} << 20;      ///< read by one job: others wait that long for the worker
-  bool pack = true;                                    ///< pack chunks for receivers that can unpack them
   bool delegate = true;                                ///< as leader: let a follower send its own, if one keeps up
 };
 /// Chunks in a window.

@@ -2,6 +2,7 @@
 
 #include "consensus/types/little_endian.hpp"
 #include "tests/support/memory_files.hpp"
+#include "tests/support/packed_frame.hpp"
 
 #include <doctest/doctest.h>
 
@@ -54,21 +55,19 @@ struct transfer {
     return std::move(*r);
   }
   wire::snapshot_chunk chunk_at(std::uint64_t offset, bool packed) {
-    std::optional<wire::chunk_packer> none;
     known_blocks nothing(reader->blocks());
-    auto part = read_part(*reader, offset, chunk_bytes, packed ? packer : none, nothing);
+    auto part = read_part(*reader, offset, chunk_bytes, nothing);
     REQUIRE(part.has_value());
     wire::snapshot_chunk c;
     c.offset = offset;
-    c.packed_of = part->packed ? part->file_bytes : 0;
-    c.bytes = part->bytes;
+    c.packed_of = packed ? part->file_bytes : 0;
+    c.bytes = packed ? quorumd::testing::packed_frame(part->bytes.bytes) : part->bytes;
     return c;
   }
 
   memory_files& files;
   const std::string path;
   std::unique_ptr<storage::snapshot_reader> reader;
-  std::optional<wire::chunk_packer> packer{std::in_place};
   wire::chunk_unpacker unpacker;
 };
 
@@ -122,15 +121,6 @@ TEST_CASE("a file arrives unchanged with any kind of chunks and any change of th
   CHECK(wire_bytes < t.reader->bytes() * 4 / 5);
 }
 
-TEST_CASE("an incompressible chunk is sent uncompressed") {
-  memory_files files;
-  transfer t(files);
-  CHECK(t.chunk_at(16384, true).packed_of == chunk_bytes);
-  CHECK(t.chunk_at(16384, false).packed_of == 0);
-  CHECK(t.chunk_at(196608, true).packed_of == 0); // noise
-  CHECK(t.chunk_at(196608, true).bytes.bytes.size() == chunk_bytes);
-}
-
 TEST_CASE("a chunk that cannot be decompressed is corrupt, and does not change the file") {
   memory_files files;
   transfer t(files);
@@ -152,7 +142,7 @@ TEST_CASE("a file that ends too early is corrupt") {
   memory_files files;
   transfer t(files);
   known_blocks nothing(t.reader->blocks());
-  const auto part = read_part(*t.reader, t.reader->bytes(), chunk_bytes, t.packer, nothing);
+  const auto part = read_part(*t.reader, t.reader->bytes(), chunk_bytes, nothing);
   REQUIRE(part.has_error());
   CHECK(part.error().code == storage::error_code::corrupt);
 }
@@ -168,14 +158,13 @@ TEST_CASE("only blocks that the receiver lacks are sent, from any offset on") {
   auto receiver = storage::snapshot_receiver::create(files, "/to", packed_info.cluster, packed_info.group, log_index(2),
                                                      term(1), reader->bytes())
                       .value();
-  std::optional<wire::chunk_packer> none;
   std::size_t sent = 0;
   std::size_t left_out = 0;
   std::vector<std::byte> bytes;
   for (bool first = true; !receiver->complete(); first = false) {
     known_blocks known(reader->blocks());  // as if a new sender started here
     if (!first) known.add(stock->heads()); // the first chunk is sent before the sender knows the receiver's blocks
-    const auto part = read_part(*reader, receiver->received(), chunk_bytes, none, known).value();
+    const auto part = read_part(*reader, receiver->received(), chunk_bytes, known).value();
     REQUIRE(part.file_bytes != 0);
     (part.known ? left_out : sent) += part.file_bytes;
     if (!part.known) {
@@ -200,11 +189,9 @@ TEST_CASE("a sender skips many blocks in several jobs") {
       storage::snapshot_reader::open(files, write_blocks(files, "/from", 2, std::string(blocks, 'a'), 100)).value();
   known_blocks known(reader->blocks());
   known.add({1}); // matches no block
-  std::optional<wire::chunk_packer> none;
   int jobs = 1;
-  snapshot_part part = read_part(*reader, reader->bytes() - 10, chunk_bytes, none, known).value();
-  for (; part.file_bytes == 0; ++jobs)
-    part = read_part(*reader, reader->bytes() - 10, chunk_bytes, none, known).value();
+  snapshot_part part = read_part(*reader, reader->bytes() - 10, chunk_bytes, known).value();
+  for (; part.file_bytes == 0; ++jobs) part = read_part(*reader, reader->bytes() - 10, chunk_bytes, known).value();
   CHECK(jobs == 4);
   CHECK(part.file_bytes == 10);
 }
@@ -214,14 +201,12 @@ TEST_CASE("a sender stores no more blocks than a receiver may name") {
   memory_files files;
   const auto reader = storage::snapshot_reader::open(files, write_blocks(files, "/from", 2, "ab", 1000)).value();
   const auto head = reader->blocks().next().value()->head;
-  std::optional<wire::chunk_packer> none;
   for (const std::size_t others : {storage::block_stock::blocks_max - 1, storage::block_stock::blocks_max}) {
     known_blocks known(reader->blocks());
     known.add(std::vector<storage::block_head>(others, 1));
     known.add({head});
     const std::uint64_t at = reader->blocks().next().value()->at;
-    CHECK(read_part(*reader, at, chunk_bytes, none, known).value().known ==
-          (others < storage::block_stock::blocks_max));
+    CHECK(read_part(*reader, at, chunk_bytes, known).value().known == (others < storage::block_stock::blocks_max));
   }
 }
 
