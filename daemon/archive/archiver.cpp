@@ -45,8 +45,8 @@ archiver::performance archiver::perform(act::ask a) {
   if (!called) {
     const client::call_error& e = called.error();
     if (!e.is_refusal() && !e.refuses_log_in()) co_return unavailable(e.message());
-    with_.cluster.hang_up(); // another member may be no witness, or have a later version
-    co_return misused(e.message() + (e.code() == wire::request_errc::invalid ? ". Upgrade that member first" : ""));
+    with_.cluster.hang_up(); // another member may be no witness
+    co_return misused(e.message());
   }
   auto* const reply = std::get_if<client::log_reply>(&called->reply.body);
   if (reply == nullptr) co_return unavailable("the member sends an answer of the wrong kind");

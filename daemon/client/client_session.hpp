@@ -21,7 +21,7 @@ class client_session {
   client_session(const client_session&) = delete;
   client_session& operator=(const client_session&) = delete;
 
-  /// Opens the session. Errors `refused` and `invalid`: a member runs a version without sessions. The cluster ends the
+  /// Opens the session. Errors `refused` and `invalid`: the cluster cannot use sessions yet. The cluster ends the
   /// session after idle_max without a command.
   [[nodiscard]] coro::task<boost::system::result<void, call_error>> open(coro::time_point deadline,
                                                                          std::chrono::milliseconds idle_max);

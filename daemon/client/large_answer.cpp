@@ -66,7 +66,6 @@ coro::task<bool> prepare_large_answer(client* c, const kv::command* refused, con
                                       coro::time_point deadline) {
   if (failure->has_value() || failure->error().code() != request_errc::store) co_return false;
   if (!kv::has_read_too_much(failure->error().store()) || !kv::may_read_too_much(*refused)) co_return false;
-  if (!c->server().boot) co_return false; // it would ignore the kind of the reads
   const auto* const t = std::get_if<kv::txn>(refused);
   const std::string_view key = t != nullptr ? key_read_by(*t) : std::get<kv::delete_range>(*refused).key;
   const call_result pinned = co_await pin_revision(c, key, {}, deadline);

@@ -7,7 +7,7 @@
 namespace quorumd::client {
 
 /// If the command has failed for the size of its reads, makes the member keep the history for them. False: the failure
-/// stands. It has another reason, or the member's version cannot read an answer from its history.
+/// stands.
 [[nodiscard]] coro::task<bool> prepare_large_answer(client* c, const kv::command* refused, const call_result* failure,
                                                     coro::time_point deadline);
 

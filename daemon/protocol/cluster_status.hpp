@@ -109,7 +109,7 @@ struct status_row {
   std::uint64_t memory_bytes = 0;        ///< its memory limit; 0: it has none, or does not say
   std::uint64_t stores_bytes = 0;        ///< all keyspaces together, as its memory limit counts them
   std::string memory_alarm{};            ///< why puts are refused for the memory of a member; empty if they are not
-  std::optional<timing_report> timing{}; ///< empty: its version does not say
+  std::optional<timing_report> timing{}; ///< empty under HotStuff
   std::optional<hotstuff_report> hotstuff{}; ///< only in the row of the member that answers
   std::vector<group_report> further{};       ///< the groups from number 2 on
   std::string corrupt;                       ///< why the node is corrupt; empty if it is not known to be

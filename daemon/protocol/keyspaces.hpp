@@ -23,7 +23,7 @@ inline constexpr std::size_t keyspaces_max = 100'000;
 inline constexpr std::uint64_t keyspace_quota_least = std::uint64_t{2} * 1024 * 1024;
 
 /// A connection may begin with this text, one byte with the length of a keyspace's name, and the name. The usual first
-/// bytes of any protocol follow. An earlier version closes such a connection, so it cannot reach `default` by mistake.
+/// bytes of any protocol follow.
 inline constexpr std::string_view keyspace_greeting = "KEYS";
 
 /// The operator's choices for a keyspace.

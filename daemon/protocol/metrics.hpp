@@ -93,7 +93,7 @@ struct metrics_reply {
   std::chrono::milliseconds up{0};
   std::vector<distribution> distributions; ///< in the order for display
   std::vector<reading> readings;
-  node_id id{};                        ///< 0: unknown, from an earlier version
+  node_id id{};
   std::vector<named_member> members{}; ///< all members, including this node
 
   static constexpr const char* wire_name = "metrics";

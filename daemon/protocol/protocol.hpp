@@ -1,7 +1,7 @@
 #pragma once
 
-#include "consensus/types/out_of_line.hpp"
 #include "consensus/types/ids.hpp"
+#include "consensus/types/out_of_line.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/key_event.hpp"
 #include "daemon/kv/packing_meter.hpp"
@@ -84,7 +84,7 @@ struct range_read {
   /// How long the answering node keeps the answer's revision readable for further requests with `keep`, even if it is
   /// compacted meanwhile. For reads in pages. 0: not at all.
   std::chrono::milliseconds keep{0};
-  /// See kv::paging::after. It is sent only together with the request's next_changes, which earlier versions refuse.
+  /// See kv::paging::after. It is sent only together with the request's next_changes.
   std::string_view after{};
 };
 
@@ -234,12 +234,12 @@ struct request_limits {
   std::chrono::milliseconds leader_wait{0};
 };
 
-using request_variant = std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request,
+using request_variant =
+    std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request,
                  profile_request, members_request, member_change, leader_transfer, join_request, snapshot_request,
                  watch_request, password_request, watchers_request, invitation_request, member_question, links_request,
                  charter_request, keyspace_request, site_report, log_request, clients_request, receipt_request>;
-using request_body =
-    out_of_line<request_variant>;
+using request_body = out_of_line<request_variant>;
 
 struct client_request {
   std::uint64_t id = 0;
@@ -254,7 +254,7 @@ struct hello_reply {
   std::string_view node_name;
   std::string_view cluster_name;
   cluster_id cluster{};
-  boot_id boot{}; ///< changes with each start of the server; 0: its version knows no links
+  boot_id boot{}; ///< changes with each start of the server
   bool hotstuff = false;
   bool lacks_quorum = false; ///< only with `hotstuff`
 
@@ -382,11 +382,11 @@ struct client_error {
   error_detail detail = error_detail::none;
 };
 
-using reply_variant = std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
+using reply_variant =
+    std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
                  profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply,
                  links_reply, charter_reply, keyspaces_reply, log_reply, clients_reply, receipt_reply>;
-using reply_body =
-    out_of_line<reply_variant>;
+using reply_body = out_of_line<reply_variant>;
 
 struct client_reply {
   std::uint64_t id = 0;

@@ -42,7 +42,7 @@ void take(kv::logged_command c, client_request& r) {
   r.body = std::move(c.what);
 }
 
-/// RangeRead.kind for keys with next_changes. A kind of its own, because earlier versions ignore unknown fields.
+/// RangeRead.kind for keys with next_changes.
 constexpr std::uint8_t answer_page_kind = 5;
 static_assert(static_cast<std::uint8_t>(kv::range_kind::usage) < answer_page_kind);
 

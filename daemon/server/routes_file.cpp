@@ -35,7 +35,7 @@ std::vector<std::byte> encode_routes(const node::routes_by_member& all) {
   const auto head = std::as_bytes(std::span(routes_head));
   std::vector<std::byte> out(head.begin(), head.end());
   for (const auto& [id, its] : all) {
-    if (!its.routes || !guards_default(*its.routes)) continue;
+    if (!guards_default(its.routes)) continue;
     client::status_row row;
     row.routes = its.routes;
     const std::vector<std::byte> bytes = client::encode_status(row);
@@ -61,7 +61,7 @@ std::optional<node::routes_by_member> decode_route_records(std::span<const std::
     if (size > rest.size() || size % routes_number_bytes != 0) return std::nullopt;
     const auto row = client::decode_status(rest.first(size));
     if (!row.has_value() || !row->routes) return std::nullopt;
-    its.routes = row->routes;
+    its.routes = *row->routes;
     rest = rest.subspan(size);
   }
   return all;

@@ -127,7 +127,7 @@ std::string hash_table(std::span<const client::status_row> rows) {
     if (!r.error.empty() || r.keys_hash == 0) {
       line.resize(lines.front().size(), "-");
       line.push_back(escaped_text(r.witness         ? "a witness holds no keys"
-                                  : r.error.empty() ? "its version sends no hash"
+                                  : r.error.empty() ? "it sends no hash"
                                                     : r.error));
     } else {
       line.insert(line.end(),

@@ -65,10 +65,7 @@ coro::task<int> show_usage(command_context* s, const invocation* in) {
         .serializable = in->has("stale")};
     const client::call_result answer = co_await s->call(std::move(body));
     const auto* const page = body_of<kv::range_reply>(answer);
-    if (answer ? page != nullptr && !page->usage : answer.error().code() == wire::request_errc::invalid)
-      co_return complain(
-          error(config::exit_code::unavailable, "this member's version has no 'du'. Ask an upgraded one"));
-    if (page == nullptr) co_return complain(failure_of(*s, answer));
+    if (page == nullptr || !page->usage) co_return complain(failure_of(*s, answer));
     for (const kv::folder_usage& f : *page->usage) {
       add_folder(sums[std::max(f.prefix, prefix)], f);
       add_folder(total, f);

@@ -93,7 +93,7 @@ class importer {
     if (code != wire::request_errc::refused && code != wire::request_errc::invalid)
       fail(opened.error().message());
     else
-      remark(std::format("a member runs a version without sessions, so the import pauses for --timeout after each put "
+      remark(std::format("the cluster refuses a session, so the import pauses for --timeout after each put "
                          "without an answer ({})",
                          opened.error().message()));
   }

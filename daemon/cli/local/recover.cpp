@@ -117,9 +117,9 @@ void warn_of_dropped_routes(storage::file_system& files, const std::string& data
     keys.insert("section 'keyspaces'");
   } else {
     for (const auto& [id, its] : *saved) {
-      if (its.routes && its.routes->default_closed) keys.insert("keyspaces.default_closed");
-      if (its.routes && !its.routes->domains.empty()) keys.insert("keyspaces.domains");
-      if (its.routes && its.routes->asks_certificates) keys.insert("tls.client_certs");
+      if (its.routes.default_closed) keys.insert("keyspaces.default_closed");
+      if (!its.routes.domains.empty()) keys.insert("keyspaces.domains");
+      if (its.routes.asks_certificates) keys.insert("tls.client_certs");
     }
   }
   if (keys.empty()) return;

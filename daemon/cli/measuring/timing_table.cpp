@@ -46,7 +46,7 @@ std::string paragraph_of(std::span<const client::status_row> rows, const client:
     append_escaped(out, r.error);
     return out + "\n";
   }
-  if (!r.timing) return std::format("{}: its version does not report its timing\n", out);
+  if (!r.timing) return std::format("{}: it reports no timing\n", out);
   const client::timing_report& t = *r.timing;
   const bool leads = r.role == raft::role::leader;
   const auto leader = std::ranges::find(rows, r.leader, &client::status_row::id);

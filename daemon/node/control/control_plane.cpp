@@ -154,7 +154,7 @@ bool control_plane::take(node_id from, const wire::status_query& m) {
 }
 
 bool control_plane::take(node_id from, std::uint64_t query, const client::status_row& its) {
-  if (routes_ != nullptr) routes_->learn(from, {.routes = its.routes, .data = peers_[from].incarnation});
+  if (routes_ != nullptr && its.routes) routes_->learn(from, {.routes = *its.routes, .data = peers_[from].incarnation});
   maintain_routes();
   memory_.heard(turn_.loop.now(), from, its);
   return placement_.answered(query, from, its);

@@ -14,7 +14,7 @@ namespace quorumd::node {
 class cluster_calendar {
  public:
   void begin_round(std::uint64_t own_ms, coro::time_point now);
-  /// Another member has answered the round. An earlier version tells no time, which is 0.
+  /// Another member has answered the round. A time of 0 does not count.
   void answered(node_id from, std::uint64_t calendar_ms, coro::time_point now);
   /// Later answers still count.
   void end_round();

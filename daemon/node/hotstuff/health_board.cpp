@@ -9,14 +9,13 @@
 namespace quorumd::node {
 namespace {
 
-/// Earlier versions do not measure their votes, but have the other fields.
 client::voter_state state_in(const client::status_row& row, log_index expected) {
   using enum client::voter_state;
   if (!row.accepting) return full_disk;
   if (row.votes == slow_disk || std::chrono::seconds(row.log_backlog_s) >= progress_gauge::slow_vote) return slow_disk;
   if (!row.term) return no_state;
   if (row.applied < expected || row.loading) return lagging;
-  if (row.votes == not_voting || (!row.leader && row.calendar_ms == 0)) return not_voting;
+  if (row.votes == not_voting) return not_voting;
   return row.votes == timed_out ? timed_out : sound;
 }
 

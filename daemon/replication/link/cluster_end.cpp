@@ -63,9 +63,6 @@ void cluster_end::expect_answer(const client::call_result& r) {
                               absl::StrReplaceAll(r.error().message(), {{"--cacert", "link.ca"}})),
                   false, this};
   }
-  if (server().boot) return;
-  client_.hang_up();
-  throw trouble{std::format("{} runs a version that knows no links: upgrade it", name_)};
 }
 
 trouble cluster_end::refusal(const std::string& doing, const client::call_error& e) const {

@@ -134,8 +134,6 @@ kv::step_outcome standby_client::exchange(const kv::command& c) {
   const auto* const step = std::get_if<kv::standby_step>(&c);
   const client::call_result answer = call(c, step != nullptr && adds_data(*step));
   if (answer.has_error() && step != nullptr) check_size(*step, answer.error());
-  if (answer.has_error() && step == nullptr && answer.error().code() == wire::request_errc::invalid)
-    throw failure(std::format("{}. Standbys need quorumd 0.8.0 or later", answer.error().message()));
   const auto& reply = body_in<kv::reply>(answer);
   const auto* const state = std::get_if<kv::standby_answer>(&reply.body);
   if (state == nullptr) throw failure(std::format("{} sent an answer of the wrong kind", name()));

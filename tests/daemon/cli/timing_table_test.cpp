@@ -51,7 +51,7 @@ n2 follows n1 (raft.timing: measured)
   election_timeout 300ms: 14 false alarms in the last day; 200ms: 1,400; 740ms: none
   measured timeout, now 1.42s: 2
 
-n3: its version does not report its timing
+n3: it reports no timing
 
 n4: unreachable at n4:2380
 )");

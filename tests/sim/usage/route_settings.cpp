@@ -28,8 +28,7 @@ route_settings::route_settings(cluster& c, prng p)
 bool route_settings::is_informed(node_id id) const {
   if (!cluster_.machine_of(id).runs()) return false;
   const auto known = cluster_.the_process(id).routes().now();
-  return id != lacking_ ||
-         std::ranges::any_of(known->others, [](const auto& o) { return o.second.routes.has_value(); });
+  return id != lacking_ || !known->others.empty();
 }
 
 void route_settings::starting(node_id id, process& p) {

@@ -43,10 +43,8 @@ coro::task<void> take_client_pages(fleet* f, member_answer m, client_sight* into
     const client::clients_request next{.id = page->clients.back().id};
     co_await f->ask_one(&m.row, next, &m);
   }
-  const bool is_old = m.answer || m.answer.error().code() == wire::request_errc::invalid;
-  into->failures.emplace_back(
-      m.name, is_old ? client::call_error(wire::request_errc::none, "", "its version does not list clients")
-                     : m.answer.error());
+  into->failures.emplace_back(m.name, m.answer ? client::call_error(wire::request_errc::none, "", "it lists no clients")
+                                               : m.answer.error());
 }
 
 } // namespace

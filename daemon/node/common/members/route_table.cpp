@@ -41,7 +41,7 @@ void unite_routes(client::member_routes& all, const client::member_routes& more)
 
 const client::member_routes* cluster_routes::of(node_id member) const {
   const auto found = others.find(member);
-  return found != others.end() && found->second.routes ? &*found->second.routes : nullptr;
+  return found != others.end() ? &found->second.routes : nullptr;
 }
 
 std::string cluster_routes::closure(const roster& members) const {
@@ -49,7 +49,7 @@ std::string cluster_routes::closure(const roster& members) const {
   if (own.default_closed) return "its configuration has keyspaces.default_closed";
   std::vector<std::string> names;
   for (const auto& [id, its] : others)
-    if (its.routes && its.routes->default_closed) names.push_back(members.name_of(id));
+    if (its.routes.default_closed) names.push_back(members.name_of(id));
   std::ranges::sort(names);
   if (!names.empty()) return std::format("{} reported keyspaces.default_closed", joined(names));
   return "the file 'routes' is damaged, and some members have not answered since. Start, replace or remove those";
@@ -67,8 +67,7 @@ bool cluster_routes::is_disputed(std::string_view keyspace, std::uint16_t port) 
       ++object;
   };
   count(own);
-  for (const auto& [id, its] : others)
-    if (its.routes) count(*its.routes);
+  for (const auto& [id, its] : others) count(its.routes);
   return object != 0 && object >= agree;
 }
 
@@ -130,10 +129,9 @@ void route_table::publish(cluster_routes next) {
   next.common = {.default_closed = next.are_lost, .default_certificates = next.own.default_certificates};
   unite_routes(next.common, next.own);
   for (const auto& [id, its] : next.others) {
-    if (!its.routes) continue;
-    unite_routes(next.common, *its.routes);
+    unite_routes(next.common, its.routes);
     // The restart may be meant to withdraw a certificate.
-    if (!its.is_saved) unite_names(next.common.default_certificates, its.routes->default_certificates);
+    if (!its.is_saved) unite_names(next.common.default_certificates, its.routes.default_certificates);
   }
   // The other members' files do not name the host of a new member yet.
   if (next.own.domains.empty() && !next.common.domains.empty() && !next.host.empty())

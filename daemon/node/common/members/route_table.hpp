@@ -20,8 +20,8 @@ namespace quorumd::node {
 
 /// Another member's last report.
 struct told_routes {
-  std::optional<client::member_routes> routes{}; ///< empty: an earlier version answers without them
-  incarnation data{};                            ///< its data directory then; 0: unknown
+  client::member_routes routes{};
+  incarnation data{};    ///< its data directory then; 0: unknown
   bool is_saved = false; ///< it is from before this member's start, so it restricts clients but admits none
 
   friend bool operator==(const told_routes&, const told_routes&) = default;

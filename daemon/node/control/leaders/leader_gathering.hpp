@@ -16,7 +16,7 @@ namespace quorumd::node {
 /// leader of group 1, so the operator can stop any other member. Belongs to the first group's loop.
 class leader_gathering {
  public:
-  /// The id of the status query that announces a gathering. Earlier versions only answer it.
+  /// The id of the status query that announces a gathering.
   static constexpr std::uint64_t announcement = (std::uint64_t{1} << 62U) + 1;
 
   leader_gathering(const coro::loop& l, group_board& board, const peer_map& peers, wire::peer_sender& transport)

@@ -67,7 +67,7 @@ bool part_reader::read_on(kv::store& parts) {
   constexpr std::size_t slice_keys = 2048;
   if (is_whole_) return builder_.finish_some(slice_keys);
   const auto outline = check_.finish();
-  // A member of an earlier version cannot read the state of a standby, and all must judge the parts alike.
+  // Every version must judge the parts alike, and 0.8.0 refuses the state of a standby.
   is_whole_ = outline && outline->store->applied() <= loaded_index_max && !outline->store->standby().is_supported();
   next_ = 0;
   return is_whole_;

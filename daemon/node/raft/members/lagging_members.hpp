@@ -38,7 +38,7 @@ class lagging_members {
   [[nodiscard]] bool awaits_successor() const { return awaits_successor_; }
 
  private:
-  /// A notice is a status query with a fixed id, so members of earlier versions accept it.
+  /// A notice is a status query with a fixed id.
   [[nodiscard]] std::uint64_t notice_id(bool lagging) const;
   void tell_others() const;
   [[nodiscard]] bool seek_successor();
