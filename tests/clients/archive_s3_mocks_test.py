@@ -214,6 +214,11 @@ class Credentials(MockedTest):
         self.set_profile("[profile  empty]")
         self.reaches_the_store(AWS_PROFILE="empty")
 
+    def test_a_profile_that_is_not_text_is_an_error(self):
+        self.profile.write_bytes("[default]\nregion = eu-west-1\n".encode("utf-16-le"))
+        self.fails(USAGE, f"{self.profile}: it has a zero byte at its start")
+        self.assertEqual(self.store.requests, [])
+
     def test_a_containers_endpoint(self):
         os.environ["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = f"{self.roles.url}/container"
         self.fails(UNAVAILABLE, "status 401", AWS_CONTAINER_AUTHORIZATION_TOKEN="wrong-secret")

@@ -39,7 +39,7 @@ std::string profile_of_section(const std::string& line) {
 
 } // namespace
 
-aws_settings aws_settings::read() {
+result<aws_settings> aws_settings::read() {
   aws_settings s;
   for (char** each = environ; *each != nullptr; ++each) {
     const std::pair<std::string, std::string> one = absl::StrSplit(*each, absl::MaxSplits('=', 1));
@@ -47,9 +47,13 @@ aws_settings aws_settings::read() {
   }
   const std::string folder = s.variable("HOME") + "/.aws/";
   for (const std::string& path : {first_given({s.variable("AWS_CONFIG_FILE"), folder + "config"}),
-                                  first_given({s.variable("AWS_SHARED_CREDENTIALS_FILE"), folder + "credentials"})})
-    if (const auto text = coro::read_text_file(path, std::size_t{1} << 20))
+                                  first_given({s.variable("AWS_SHARED_CREDENTIALS_FILE"), folder + "credentials"})}) {
+    const auto text = coro::read_text_file(path, std::size_t{1} << 20);
+    if (text)
       s.add_profile(*text, first_given({s.variable("AWS_PROFILE"), "default"}));
+    else if (text.error().category() == coro::text_category())
+      return misused(std::format("cannot read the AWS profiles in {}: {}", path, text.error().message()));
+  }
   return s;
 }
 

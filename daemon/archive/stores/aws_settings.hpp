@@ -1,5 +1,7 @@
 #pragma once
 
+#include "daemon/archive/failure.hpp"
+
 #include <initializer_list>
 #include <map>
 #include <string>
@@ -12,8 +14,9 @@ struct aws_settings {
   std::map<std::string, std::string> profile{};
   bool has_profile = false; ///< a file has its section, which may be empty
 
-  /// Reads the environment and the two files. A file that cannot be read counts as empty. Blocking.
-  [[nodiscard]] static aws_settings read();
+  /// Reads the environment and the two files. A file that cannot be read counts as empty, and one that is not text is
+  /// an error. Blocking.
+  [[nodiscard]] static result<aws_settings> read();
   /// Adds the settings of the profile `name` from the text of a file. They replace earlier ones.
   void add_profile(const std::string& text, const std::string& name);
 

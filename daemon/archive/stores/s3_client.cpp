@@ -23,10 +23,11 @@ bool is_s3_success(const s3_request& r, const http_response& answer) {
 
 result<std::unique_ptr<s3_client>> s3_client::open(http_context with, coro::entropy& entropy, const std::string& url,
                                                    const s3_options& given) {
-  const aws_settings settings = aws_settings::read();
-  const auto at = locate_s3(url, given, settings);
+  const auto settings = aws_settings::read();
+  if (!settings) return settings.error();
+  const auto at = locate_s3(url, given, *settings);
   if (!at) return at.error();
-  const auto choice = choose_credentials(settings, *at);
+  const auto choice = choose_credentials(*settings, *at);
   if (!choice) return choice.error();
   std::unique_ptr<s3_client> client(new s3_client(with, entropy, *at));
   auto credentials = open_credentials(*choice, with, client->clock_);

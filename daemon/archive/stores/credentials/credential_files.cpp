@@ -10,9 +10,10 @@
 namespace quorumd::archive {
 
 coro::task<result<s3_credentials>> credential_files::read_keys() {
-  const aws_settings settings = co_await coro::run_on(worker_, loop_, &aws_settings::read);
-  const auto keys = credentials_in_profile(settings);
+  const result<aws_settings> settings = co_await coro::run_on(worker_, loop_, &aws_settings::read);
   // Another program may be rewriting the file, so a later try may work.
+  if (!settings) co_return unavailable(settings.error().text);
+  const auto keys = credentials_in_profile(*settings);
   if (!keys) co_return unavailable("S3 needs credentials, and the profile no longer has them");
   co_return *keys;
 }
