@@ -74,17 +74,17 @@ coro::task<greeting::heard> greeting::listen() {
   } catch (const boost::system::system_error&) {
     if (!expired_) throw; // cancelled
   }
-  if (expired_) h = {std::monostate(), late, false};
+  if (expired_) h = {std::monostate(), late};
   co_return h;
 }
 
 coro::task<greeting::heard> greeting::listen_unguarded() {
   for (;;) {
     const auto frame = reader_.next();
-    if (!frame) co_return heard{std::monostate(), frame.error().what(), true};
+    if (!frame) co_return heard{std::monostate(), frame.error().what()};
     if (*frame) {
       auto said = decode_greeting(**frame);
-      if (!said) co_return heard{std::monostate(), said.error().what(), true};
+      if (!said) co_return heard{std::monostate(), said.error().what()};
       heard h;
       if (auto* hi = std::get_if<hello>(&*said))
         h.first = std::move(*hi);
@@ -104,7 +104,7 @@ coro::task<greeting::heard> greeting::listen_unguarded() {
       coro::task<void> ready = stream_->readable();
       co_await std::move(ready);
     } else {
-      co_return heard{std::monostate(), describe_io(got.error()), false};
+      co_return heard{std::monostate(), describe_io(got.error())};
     }
   }
 }

@@ -31,7 +31,6 @@ class greeting {
   struct heard {
     std::variant<std::monostate, hello, goodbye> first;
     std::string error;
-    bool bad_frame = false; ///< the other end sent a bad frame; otherwise the stream failed
   };
   [[nodiscard]] coro::task<heard> listen();
   /// Writes the whole buffer. Returns an error text, or an empty one.

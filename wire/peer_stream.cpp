@@ -107,7 +107,6 @@ coro::task<void> peer_stream::run_reader() {
 /// Delivers the decoded messages, including complete ones that came just before the stream ended.
 void peer_stream::deliver() {
   if (batch_.empty()) return;
-  counters_.messages_in += batch_.size();
   events_.on_messages(batch_, window_->hold(std::exchange(batch_bytes_, 0)));
   batch_.clear();
 }
@@ -255,7 +254,6 @@ void peer_stream::send(const peer_message& m) {
   if (ended_) return;
   note_queueing();
   queue_.push(m);
-  ++counters_.messages_out;
   queued();
 }
 
@@ -263,7 +261,6 @@ void peer_stream::send(group_id group, const raft::message& m) {
   if (ended_) return;
   note_queueing();
   queue_.push(group, m);
-  ++counters_.messages_out;
   queued();
 }
 

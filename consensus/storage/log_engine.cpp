@@ -304,16 +304,10 @@ result<bool> log_engine::put(std::span<const std::byte> bytes, std::uint64_t off
   const coro::time_point ended = clock_ != nullptr ? clock_->now() : coro::time_point();
   synced_at_ = ended;
 
-  const auto nanoseconds = [](coro::duration d) {
-    return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::nanoseconds>(d).count());
-  };
   const std::lock_guard lock(mutex_);
   last_batch_bytes_ = bytes.size();
   counters_.batches += 1;
   counters_.syncs += 1;
-  counters_.bytes_written += bytes.size();
-  counters_.write_nanoseconds += nanoseconds(between - begun);
-  counters_.sync_nanoseconds += nanoseconds(ended - between);
   metrics_.write.record(between - begun);
   metrics_.sync.record(ended - between);
   metrics_.batch_bytes.record(bytes.size());
@@ -482,13 +476,10 @@ void log_engine::add_to(wal_stats& s) const {
   s.batches += counters_.batches;
   s.syncs += counters_.syncs;
   s.seal_syncs += counters_.seal_syncs;
-  s.bytes_written += counters_.bytes_written;
   s.segments_opened += counters_.segments_opened;
   s.recovered_batches += counters_.recovered_batches;
   s.torn_batches += counters_.torn_batches;
   s.moved_bytes += counters_.moved_bytes;
-  s.write_nanoseconds += counters_.write_nanoseconds;
-  s.sync_nanoseconds += counters_.sync_nanoseconds;
   s.disk_bytes += seal_file_bytes;
   for (const auto& segment : segments_) s.disk_bytes += segment->bytes;
 }

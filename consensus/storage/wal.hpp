@@ -123,9 +123,8 @@ using end_repair = std::function<result<void>(const lost_end&)>;
 struct wal_stats {
   std::uint64_t batches = 0;
   std::uint64_t writes = 0;
-  std::uint64_t syncs = 0;         ///< syncs of the log, not of prepared segments
-  std::uint64_t seal_syncs = 0;    ///< seals that were written durably
-  std::uint64_t bytes_written = 0; ///< bytes of whole batches
+  std::uint64_t syncs = 0;      ///< syncs of the log, not of prepared segments
+  std::uint64_t seal_syncs = 0; ///< seals that were written durably
   std::uint64_t segments_opened = 0;
   std::uint64_t segments_prepared = 0; ///< written in full with zeros
   std::uint64_t segments_recycled = 0;
@@ -135,8 +134,6 @@ struct wal_stats {
   coro::duration backlog{}; ///< about how long a write waits until it is durable
   std::uint64_t times_full = 0;
   std::uint64_t disk_bytes = 0; ///< segments in use, prepared and freed, and the reserve
-  std::uint64_t sync_nanoseconds = 0;
-  std::uint64_t write_nanoseconds = 0;
   // Figures of the recovery:
   std::uint64_t recovered_batches = 0;
   std::uint64_t torn_batches = 0; ///< incomplete ends of the log that were cut off

@@ -45,10 +45,6 @@ void service_manager::reloading() {
   notify("RELOADING=1");
 }
 
-void service_manager::status(const std::string& text) {
-  notify("STATUS=" + phrases::plain_line(text));
-}
-
 void service_manager::extend_start(std::chrono::microseconds by) {
   notify(std::format("EXTEND_TIMEOUT_USEC={}", by.count()));
 }

@@ -18,7 +18,6 @@ class service_manager {
   void ready(const std::string& status);
   /// Tells systemd that a reload has begun. ready() ends it.
   void reloading();
-  void status(const std::string& text);
   /// Extends the time limit of the start. Call it repeatedly during recovery.
   void extend_start(std::chrono::microseconds by);
   /// Tells systemd that the daemon is stopping, and how long that may take.

@@ -18,7 +18,6 @@ class voters_after {
   voters_after(const client::members_reply& now, const client::member_change& c,
                std::span<const client::status_row> rows = {});
 
-  [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
   /// Whether the sound voters are a majority.
   [[nodiscard]] bool has_majority() const { return 2 * unsound_.size() < names_.size(); }
   /// How many of the sound voters may fail at the same time.

@@ -138,10 +138,9 @@ TEST_CASE("two loops share the log on real files") {
     CHECK(s.queued_bytes == 0);
     const log_metrics m = w.metrics();
     CHECK(m.sync.count() == s.batches);
-    CHECK(m.sync.sum() == s.sync_nanoseconds);
     CHECK(m.write.count() == s.batches);
     CHECK(m.batch_writes.sum() == s.writes);
-    CHECK(m.batch_bytes.sum() == s.bytes_written);
+    CHECK(m.batch_bytes.count() == s.batches);
     CHECK(m.queue.count() == m.batch_writes.count());
     CHECK(m.prepare.count() >= s.segments_prepared);
   }

@@ -114,8 +114,8 @@ TEST_CASE("a status cannot add an order for the service manager") {
   const std::string address = "@quorumd-status-" + std::to_string(::getpid());
   notify_socket systemd(address);
   const variable told("NOTIFY_SOCKET", address);
-  service_manager().status("a\nMAINPID=1");
-  CHECK(systemd.next() == "STATUS=a\\x0aMAINPID=1");
+  service_manager().ready("a\nMAINPID=1");
+  CHECK(systemd.next() == "READY=1\nSTATUS=a\\x0aMAINPID=1");
 }
 
 } // namespace service_manager_test
