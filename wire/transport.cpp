@@ -172,18 +172,10 @@ bool transport::impl::would_overflow(const transport_peer& p, std::size_t bytes)
   return p.queued_bytes.load() + p.inbox_bytes.load() + allowed + bytes > options_.queue_bytes_max;
 }
 
-void transport::impl::deliver(transport_peer* p, const peer_message& m) {
+void transport::impl::deliver(transport_peer* p, const auto&... message) {
   if (p == nullptr) return;
   if (p->current && !p->current->ended())
-    p->current->send(m);
-  else
-    ++p->counters.dropped;
-}
-
-void transport::impl::deliver(transport_peer* p, group_id group, const raft::message& m) {
-  if (p == nullptr) return;
-  if (p->current && !p->current->ended())
-    p->current->send(group, m);
+    p->current->send(message...);
   else
     ++p->counters.dropped;
 }

@@ -96,8 +96,7 @@ class transport::impl {
   /// Bytes until its queue is full.
   [[nodiscard]] std::size_t room(const transport_peer& p) const;
   [[nodiscard]] bool would_overflow(const transport_peer& p, std::size_t bytes) const;
-  void deliver(transport_peer* p, const peer_message& m);
-  void deliver(transport_peer* p, group_id group, const raft::message& m);
+  void deliver(transport_peer* p, const auto&... message); ///< takes the arguments of peer_stream::send()
   /// Whether a new stream may replace the current one, or the reason why not.
   enum class verdict { take, duplicate };
   [[nodiscard]] verdict judge(const transport_peer& p, boot_id boot, bool dialed_here) const;

@@ -39,13 +39,13 @@ template <class Reply>
 }
 
 /// The error for an answer of the wrong kind.
-[[nodiscard]] inline call_error unexpected_answer(const context& c) {
-  return {request_errc::internal, c.client.endpoint(), "the server sent an answer of the wrong kind"};
+[[nodiscard]] inline call_error unexpected_answer(const client& c) {
+  return {request_errc::internal, c.endpoint(), "the server sent an answer of the wrong kind"};
 }
 
 /// Why body_of() or reply_of() returned null.
 [[nodiscard]] inline call_error failure_of(const context& c, const call_result& r) {
-  return r.has_error() ? r.error() : unexpected_answer(c);
+  return r.has_error() ? r.error() : unexpected_answer(c.client);
 }
 
 } // namespace quorumd::client

@@ -1,5 +1,6 @@
 #include "daemon/client/large_answer.hpp"
 
+#include "daemon/client/context.hpp"
 #include "daemon/kv/split_answer.hpp"
 
 #include <chrono>
@@ -34,10 +35,6 @@ coro::task<call_result> pin_revision(client* c, std::string_view key, revision a
                  deadline);
 }
 
-call_error wrong_kind_from(const client& c) {
-  return {request_errc::internal, c.endpoint(), "the server sent an answer of the wrong kind"};
-}
-
 /// Reads all pages of a range. Their bytes are added to `pages`.
 coro::task<boost::system::result<kv::range_reply, call_error>>
 read_all_pages(coro::loop* l, client* c, kv::range_request r, std::vector<chunk_ref>* pages, coro::duration timeout) {
@@ -49,7 +46,7 @@ read_all_pages(coro::loop* l, client* c, kv::range_request r, std::vector<chunk_
     call_result answer = co_await c->call(std::move(body), l->now() + timeout);
     if (!answer) co_return answer.error();
     const auto* const page = std::get_if<kv::range_reply>(&answer->reply.body);
-    if (page == nullptr || (page->more && page->kvs.empty())) co_return wrong_kind_from(*c);
+    if (page == nullptr || (page->more && page->kvs.empty())) co_return unexpected_answer(*c);
     all.kvs.insert(all.kvs.end(), page->kvs.begin(), page->kvs.end());
     all.more = page->more;
     if (is_first || asked.skip_count) all.count += page->count;
@@ -80,7 +77,7 @@ coro::task<call_result> read_large_answer(coro::loop* l, client* c, const kv::co
                                           coro::duration timeout) {
   auto* const done = std::get_if<kv::reply>(&outcome.reply.body);
   const auto reads = done != nullptr ? kv::reads_for_answer(*whole, *done) : std::nullopt;
-  if (!reads) co_return wrong_kind_from(*c);
+  if (!reads) co_return unexpected_answer(*c);
   const auto* const t = std::get_if<kv::txn>(whole);
   kv::txn_reply read;
   for (const kv::operation& o : reads->success) {

@@ -1,5 +1,7 @@
 #include "daemon/client/lock_waiter.hpp"
 
+#include "daemon/client/context.hpp"
+
 #include <algorithm>
 #include <utility>
 #include <variant>
@@ -9,10 +11,6 @@ namespace {
 
 /// A waiter watches only the key before its own. So it looks again after this time, in case its own key is gone.
 constexpr std::chrono::seconds look_every{10};
-
-call_error wrong_answer_from(const client& c) {
-  return {request_errc::internal, c.endpoint(), "the server sent an answer of the wrong kind"};
-}
 
 } // namespace
 
@@ -47,7 +45,7 @@ coro::task<call_result> lock_waiter::run(kv::command txn, limits l) {
   if (!answer) co_return answer;
   const auto* reply = std::get_if<kv::reply>(&answer->reply.body);
   const auto* ran = reply == nullptr ? nullptr : std::get_if<kv::txn_reply>(&reply->body);
-  if (ran == nullptr || ran->responses.empty()) co_return wrong_answer_from(cluster_.calls);
+  if (ran == nullptr || ran->responses.empty()) co_return unexpected_answer(cluster_.calls);
   co_return answer;
 }
 
@@ -98,7 +96,7 @@ coro::task<lock_waiter::result<void>> lock_waiter::await_change(std::string key,
     if (!answer && answer.error().store().code() == kv::errc::compacted) break;
     if (!answer) co_return answer.error();
     const auto* changes = std::get_if<watch_reply>(&answer->reply.body);
-    if (changes == nullptr) co_return wrong_answer_from(cluster_.watches);
+    if (changes == nullptr) co_return unexpected_answer(cluster_.watches);
     if (key == place_.key() && std::ranges::any_of(changes->events, &kv::event::deletion)) life_->end();
     if (!changes->events.empty()) break;
     next = changes->next;

@@ -39,7 +39,7 @@ coro::task<call_result> range_pages::next() {
   done_ = true;
   if (answer.has_error()) co_return answer;
   const auto* page = body_of<kv::range_reply>(answer);
-  if (page == nullptr) co_return unexpected_answer(cluster_);
+  if (page == nullptr) co_return unexpected_answer(cluster_.client);
   if (!what_.revision) what_.revision = page->revision;
   begun_ = true;
   if (what_.count) {

@@ -60,7 +60,7 @@ class promotion_wait {
     const auto* m = body_of<client::members_reply>(answer);
     if (m != nullptr) return take(*m, code);
     bar_.clear();
-    code = complain(unexpected_answer(session_));
+    code = complain(unexpected_answer(session_.client));
     return false;
   }
 

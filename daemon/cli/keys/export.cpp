@@ -38,7 +38,7 @@ coro::task<int> export_pairs(command_context* s, client::range_pages::what w, pa
     const client::call_result counted = co_await count_keys(s, &w);
     if (counted.has_error()) co_return complain(counted.error());
     const auto* found = body_of<kv::range_reply>(counted);
-    if (found == nullptr) co_return complain(unexpected_answer(*s));
+    if (found == nullptr) co_return complain(unexpected_answer(s->client));
     total = found->count;
     if (!w.revision) w.revision = found->revision;
   }
@@ -57,7 +57,7 @@ coro::task<int> export_pairs(command_context* s, client::range_pages::what w, pa
       co_return failed;
     }
     const auto* page = body_of<kv::range_reply>(answer);
-    if (page == nullptr) co_return complain(unexpected_answer(*s));
+    if (page == nullptr) co_return complain(unexpected_answer(s->client));
     out.clear();
     for (const auto& v : page->kvs) {
       if (v.lease && skips_leased) continue;

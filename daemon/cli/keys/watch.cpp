@@ -184,7 +184,7 @@ coro::task<int> watch(command_context* s, watch_wanted* w) {
       co_await s->loop.timers().sleep_for(tries_every);
       continue;
     }
-    if (found == nullptr) co_return complain(unexpected_answer(*s));
+    if (found == nullptr) co_return complain(unexpected_answer(s->client));
     begun = true;
     lost = false;
     for (const kv::event& e : found->events) {

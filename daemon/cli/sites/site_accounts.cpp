@@ -167,7 +167,7 @@ coro::task<boost::system::result<std::pair<bool, bool>, client::call_error>> loo
   const client::call_result answer = co_await repeatedly(s, std::move(t));
   if (answer.has_error()) co_return answer.error();
   const auto* ran = reply_of<kv::txn_reply>(answer);
-  if (ran == nullptr || ran->responses.size() != 2) co_return unexpected_answer(*s);
+  if (ran == nullptr || ran->responses.size() != 2) co_return unexpected_answer(s->client);
   const auto has_keys = [&](std::size_t i) {
     const auto* found = std::get_if<kv::range_reply>(&ran->responses[i].what);
     return found != nullptr && found->count != 0;

@@ -58,15 +58,11 @@ void merge(keyspaces_answer& all, const keyspaces_answer& part, const client::ke
 
 constexpr auto majority_timeout = std::chrono::seconds(4);
 
-snapshot_answer no_copy(request_errc why, std::string text) {
-  return {.error = why, .text = std::move(text), .reply = {}};
-}
-
 /// On the further group's loop.
 void copy_there(keyspace& k, const client::snapshot_request& r, const snapshot_receiver& done) {
   if (r.handle != 0 || r.at_least || r.stale) return k.copy_snapshot(r, snapshot_format::own, done);
   when_current(k, k.now() + majority_timeout, [&k, r, done](request_errc failure) {
-    if (failure != request_errc::none) return done(no_copy(failure, describe(failure)));
+    if (failure != request_errc::none) return done(snapshot_answer(failure, describe(failure)));
     k.copy_snapshot(r, snapshot_format::own, done);
   });
 }
@@ -167,12 +163,14 @@ void group_router::copy_group(const client::snapshot_request& r, snapshot_receiv
   if (groups <= 1 || r.group == wire::first_group)
     return context_.root.copy_snapshot(r, snapshot_format::own, std::move(done));
   if (!r.group || r.group.value() > groups)
-    return done(no_copy(request_errc::refused,
+    return done(
+        snapshot_answer(request_errc::refused,
                         "this cluster has several groups, and this client would save only one: use a later version"));
-  if (context_.turn.admitted.is_closed()) return done(no_copy(request_errc::shutting_down, "the node is stopping"));
+  if (context_.turn.admitted.is_closed())
+    return done(snapshot_answer(request_errc::shutting_down, "the node is stopping"));
   group* const there = groups_.running(r.group);
   if (there == nullptr)
-    return done(no_copy(request_errc::overloaded, "this member is still catching up; ask another member"));
+    return done(snapshot_answer(request_errc::overloaded, "this member is still catching up; ask another member"));
   const auto its = std::make_shared<snapshot_receiver>(std::move(done));
   const auto come_back = [this, its, groups](const snapshot_answer& a) {
     context_.later([done = std::exchange(*its, nullptr), groups, whole = a, bytes = std::string(a.reply.bytes),

@@ -278,7 +278,7 @@ coro::task<boost::system::result<std::vector<client::status_row>, client::call_e
   client::call_result answer = co_await s->call(std::move(body));
   if (answer.has_error()) co_return answer.error();
   auto* const found = std::get_if<client::status_reply>(&answer->reply.body);
-  if (found == nullptr) co_return unexpected_answer(*s);
+  if (found == nullptr) co_return unexpected_answer(s->client);
   co_return std::move(found->rows);
 }
 

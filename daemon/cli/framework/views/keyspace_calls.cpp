@@ -33,7 +33,7 @@ coro::task<keyspaces_result> ask_keyspaces(command_context* s, client::keyspace_
 coro::task<keyspace_result> ask_keyspace(command_context* s, client::keyspace_request r) {
   keyspaces_result answer = co_await ask_keyspaces(s, std::move(r));
   if (answer.has_error()) co_return answer.error();
-  if (answer->rows.size() != 1) co_return unexpected_answer(*s);
+  if (answer->rows.size() != 1) co_return unexpected_answer(s->client);
   co_return std::move(answer->rows.front());
 }
 

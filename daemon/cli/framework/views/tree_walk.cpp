@@ -41,7 +41,7 @@ coro::task<client::call_result> read_keys(command_context* s, std::string from, 
   r.skip_count = true;
   client::client_body body = client::range_read{.request = r, .serializable = stale};
   client::call_result answer = co_await s->call(std::move(body));
-  if (answer.has_value() && body_of<kv::range_reply>(answer) == nullptr) co_return unexpected_answer(*s);
+  if (answer.has_value() && body_of<kv::range_reply>(answer) == nullptr) co_return unexpected_answer(s->client);
   co_return answer;
 }
 

@@ -16,10 +16,6 @@ namespace {
 /// A client asks again at once after an empty piece.
 constexpr auto empty_piece_after = std::chrono::milliseconds(200);
 
-snapshot_answer no_piece(request_errc why, std::string text) {
-  return {.error = why, .text = std::move(text), .reply = {}};
-}
-
 snapshot_answer piece_of(std::uint64_t handle, std::uint64_t total = 0, std::string_view bytes = {}) {
   snapshot_answer a;
   a.reply = {.handle = handle, .index = {}, .total = total, .bytes = bytes, .note = {}};
@@ -31,17 +27,17 @@ snapshot_answer piece_of(std::uint64_t handle, std::uint64_t total = 0, std::str
 void tenant_backups::ask(const client::snapshot_request& r, kv::keyspace_id of, snapshot_receiver done) {
   if (const auto no = snapshot_copies::objection(turn_.admitted)) return done(*no);
   if (r.at_least > stores_.reached())
-    return done(no_piece(request_errc::no_quorum, "the node has not applied what the snapshot is to hold"));
+    return done(snapshot_answer(request_errc::no_quorum, "the node has not applied what the snapshot is to hold"));
   if (r.handle == 0) return open(of, done);
   const auto found = backups_.find(of);
   if (found == backups_.end() || found->second->handle != r.handle)
-    return done(no_piece(request_errc::refused, snapshot_not_open));
+    return done(snapshot_answer(request_errc::refused, snapshot_not_open));
   backup& b = *found->second;
   if (r.abandons) {
     drop(b);
     return done({});
   }
-  if (b.client) return done(no_piece(request_errc::overloaded, "one piece of a snapshot is read at a time"));
+  if (b.client) return done(snapshot_answer(request_errc::overloaded, "one piece of a snapshot is read at a time"));
   b.client = std::move(done);
   b.asked = turn_.loop.now();
   b.changed.set();
@@ -135,14 +131,14 @@ coro::task<void> tenant_backups::serve(std::shared_ptr<backup> b, exported from)
       continue;
     }
     if (!from) {
-      answer(*b, no_piece(request_errc::refused, from.error().message()));
+      answer(*b, snapshot_answer(request_errc::refused, from.error().message()));
       break;
     }
     auto next = [e = from->get()] { return e->next(); };
     const coro::time_point started = turn_.loop.now();
     const auto piece = co_await folder_.on_worker(std::move(next));
     if (!piece) {
-      answer(*b, no_piece(request_errc::internal, piece.error().message()));
+      answer(*b, snapshot_answer(request_errc::internal, piece.error().message()));
       break;
     }
     co_await pace_.after_piece(piece->size(), turn_.loop.now() - started);
@@ -162,7 +158,7 @@ void tenant_backups::answer(backup& b, const snapshot_answer& a) {
 /// This may destroy the backup.
 void tenant_backups::drop(backup& b) {
   if (std::exchange(b.is_dropped, true)) return;
-  answer(b, no_piece(request_errc::refused, snapshot_not_open));
+  answer(b, snapshot_answer(request_errc::refused, snapshot_not_open));
   b.blocks.reset();
   b.changed.set();
   std::erase_if(line_, [&b](const auto& other) { return other.get() == &b; });
@@ -191,7 +187,7 @@ void tenant_backups::release_stores() {
 void tenant_backups::end() {
   while (!backups_.empty()) {
     const std::shared_ptr<backup> b = backups_.begin()->second;
-    answer(*b, no_piece(request_errc::shutting_down, "the node is stopping"));
+    answer(*b, snapshot_answer(request_errc::shutting_down, "the node is stopping"));
     drop(*b);
   }
 }

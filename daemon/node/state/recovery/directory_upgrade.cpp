@@ -7,6 +7,7 @@
 #include "consensus/storage/wal_format.hpp"
 #include "daemon/node/state/recovery/older_state.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
+#include "wire/peer_message.hpp"
 
 #include <algorithm>
 #include <format>
@@ -24,10 +25,6 @@ constexpr const char* identity_name = "identity";
 constexpr const char* moved_identity = "identity.moved"; ///< in the backup, until the upgrade is finished
 constexpr const char* upgraded = "upgraded";             ///< the new snapshot, and the new log, before they are used
 constexpr std::size_t identity_bytes_max = std::size_t{256} * 1024;
-
-group_id only_group() {
-  return raft::options{}.group;
-}
 
 } // namespace
 
@@ -125,7 +122,7 @@ storage::result<void> directory_upgrade::build(const std::string& backup) {
   const auto logs = storage::upgrade_log(files_, wal_, join(wal_, upgraded), entropy_, upgrade, progress_);
   if (!logs) return logs.error();
   for (const storage::recovered_group& g : *logs)
-    if (g.group == only_group() && g.start.index > *covered)
+    if (g.group == wire::first_group && g.start.index > *covered)
       return error(error_code::corrupt, data_dir_,
                    std::format("the log begins after entry {}, and there is no whole snapshot of what came before",
                                g.start.index.value()));
@@ -135,7 +132,7 @@ storage::result<void> directory_upgrade::build(const std::string& backup) {
 /// The index of the new snapshot; 0: none.
 storage::result<log_index> directory_upgrade::build_snapshot(const std::string& backup) {
   if (auto removed = remove(join(snapshots_, upgraded)); !removed) return removed.error();
-  const auto all = storage::list_snapshots(files_, snapshots_, only_group());
+  const auto all = storage::list_snapshots(files_, snapshots_, wire::first_group);
   if (!all) return all.error();
   for (const storage::snapshot_file& f : *all) {
     auto old = read_older_snapshot(files_, f.path, progress_);

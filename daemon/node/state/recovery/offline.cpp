@@ -10,6 +10,7 @@
 #include "daemon/node/state/snapshots/state_builder.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 #include "daemon/node/state/snapshots/witness.hpp"
+#include "wire/peer_message.hpp"
 
 #include <algorithm>
 #include <array>
@@ -27,10 +28,6 @@ namespace {
 using storage::error;
 using storage::error_code;
 using storage::result;
-
-group_id the_group() {
-  return raft::options{}.group;
-}
 
 /// A locked data directory, and its content.
 struct opened_directory {
@@ -57,7 +54,7 @@ result<std::unique_ptr<storage::data_directory>> hold(storage::file_system& file
 
 result<roster> first_roster(storage::file_system& files, const opened_directory& o) {
   roster r;
-  if (const auto newest = o.newest.find(the_group()); newest != o.newest.end()) {
+  if (const auto newest = o.newest.find(wire::first_group); newest != o.newest.end()) {
     auto members = members_in(files, newest->second.path);
     if (!members) return members.error();
     r = members->roster();
@@ -93,7 +90,7 @@ result<opened_directory> open_directory(storage::file_system& files, coro::entro
     o.terms[g.group] = g.hard.term;
     c.lacks_entries = c.lacks_entries || bool(g.lost);
     const log_end end{g.group, g.last, g.runs.empty() ? g.start.term : g.runs.back().term};
-    if (g.group != the_group()) {
+    if (g.group != wire::first_group) {
       c.further.push_back(end);
       continue;
     }
@@ -134,7 +131,7 @@ std::vector<std::byte> alone(const directory_contents& c, const std::string& add
   if (const auto mine = c.roster.records.find(c.identity.node);
       mine != c.roster.records.end() && mine->second.address == address)
     records.begin()->second.urls = mine->second.urls;
-  const group_facts groups = group == the_group() ? c.roster.groups : group_facts{.follows = c.last.next()};
+  const group_facts groups = group == wire::first_group ? c.roster.groups : group_facts{.follows = c.last.next()};
   return encode_configuration({.voters = {c.identity.node}, .outgoing = {}, .learners = {}},
                               encode_details(records, groups));
 }
@@ -187,7 +184,7 @@ result<built_state> build_from_etcd(storage::file& file, const kv::restoration& 
   built_state b;
   b.state.store = std::move(read->store);
   if (!b.state.members.restore(std::as_bytes(std::span(read->members)))) b.state.members = membership();
-  read->info.group = the_group();
+  read->info.group = wire::first_group;
   b.contents = contents_of(b.state, read->info, *bytes);
   b.contents.etcd = std::move(read->summary);
   return b;
@@ -317,7 +314,7 @@ result<directory_contents> force_new_cluster(storage::file_system& files, coro::
   if (auto moved = d.move_to(files, cluster); !moved) return moved.error();
   c.identity = d.identity();
   std::vector<log_end> ends = c.further;
-  ends.insert(ends.begin(), {the_group(), c.last, c.last_term});
+  ends.insert(ends.begin(), {wire::first_group, c.last, c.last_term});
   std::vector<storage::write> last;
   for (const log_end& end : ends) {
     if (auto moved = move_snapshots(files, *opened, end.group, cluster); !moved) return moved.error();
@@ -365,7 +362,7 @@ result<void> check_all_groups(storage::file_system& files, const std::string& pa
   state_builder head; // the members stand in the first block
   if (auto read = head.read_on(*parts->front(), 1); !read) return read.error();
   const roster& members = head.members().roster();
-  const bool is_first = parts->front()->info().group == the_group();
+  const bool is_first = parts->front()->info().group == wire::first_group;
   if (is_first && parts->size() == std::max<std::size_t>(members.groups.count, 1)) return {};
   return error(error_code::foreign, path,
                "it holds only some of its cluster's groups: make a backup with 'quorumd snapshot save'");

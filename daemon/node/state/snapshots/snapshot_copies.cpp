@@ -12,10 +12,6 @@
 namespace quorumd::node {
 namespace {
 
-snapshot_answer refused(wire::request_errc why, std::string text) {
-  return {.error = why, .text = std::move(text), .reply = {}};
-}
-
 snapshot_answer ask_again(log_index wanted, std::string_view note) {
   snapshot_answer later;
   later.reply.index = wanted;
@@ -47,9 +43,10 @@ coro::task<storage::result<snapshot_copies::opened_copy>> snapshot_copies::open_
 }
 
 std::optional<snapshot_answer> snapshot_copies::objection(const admission& a) {
-  if (a.is_witness()) return refused(wire::request_errc::refused, witness_refusal);
+  if (a.is_witness()) return snapshot_answer(wire::request_errc::refused, witness_refusal);
   if (a.corrupt().empty()) return std::nullopt;
-  return refused(wire::request_errc::corrupt, "this node's state differs from that of the other members: ask another");
+  return snapshot_answer(wire::request_errc::corrupt,
+                         "this node's state differs from that of the other members: ask another");
 }
 
 void snapshot_copies::ask(const client::snapshot_request& r, receiver done, format f) {
@@ -59,13 +56,13 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done, form
   if (r.handle != 0) {
     const auto found = copies_.find(r.handle);
     if (found == copies_.end() || (f == format::own ? !found->second.file : !found->second.converted))
-      return done(refused(wire::request_errc::refused, snapshot_not_open));
+      return done(snapshot_answer(wire::request_errc::refused, snapshot_not_open));
     if (r.abandons) {
       copies_.erase(found);
       return done({});
     }
     if (std::exchange(found->second.busy, true))
-      return done(refused(wire::request_errc::overloaded, "one piece of a snapshot is read at a time"));
+      return done(snapshot_answer(wire::request_errc::overloaded, "one piece of a snapshot is read at a time"));
     found->second.for_archive = r.for_archive;
     waiting_.emplace(ticket, std::move(done));
     context_.tasks.spawn(f == format::own ? read(ticket, r.handle, r.offset) : convert(ticket, r.handle));
@@ -73,7 +70,8 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done, form
   }
   const log_index wanted = r.at_least ? r.at_least : state_.reached();
   if (!wanted || wanted > state_.reached())
-    return done(refused(wire::request_errc::no_quorum, "the node has not applied what the snapshot is to hold"));
+    return done(
+        snapshot_answer(wire::request_errc::no_quorum, "the node has not applied what the snapshot is to hold"));
   if (!has_place()) return done(ask_again(wanted, {}));
   ++opening_;
   waiting_.emplace(ticket, std::move(done));
@@ -93,7 +91,7 @@ bool snapshot_copies::has_place() {
 coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, format f) {
   auto opened = co_await open_copy(wanted, f);
   --opening_;
-  if (!opened) co_return answer(ticket, refused(wire::request_errc::refused, opened.error().message()));
+  if (!opened) co_return answer(ticket, snapshot_answer(wire::request_errc::refused, opened.error().message()));
   if (!opened->index) {
     const std::string failure = opened->needs_another ? producer_.take_backup() : "";
     answer(ticket, ask_again(wanted, failure));
@@ -126,7 +124,7 @@ coro::task<void> snapshot_copies::read(std::uint64_t ticket, std::uint64_t handl
                .note = {}};
     co_await pace_.after_piece(*got, context_.loop.now() - begun);
   } else {
-    a = refused(wire::request_errc::internal, got.error().message());
+    a = snapshot_answer(wire::request_errc::internal, got.error().message());
   }
   end_piece(handle, got.has_value(), got && (*got == 0 || offset + *got >= file->bytes()));
   answer(ticket, a);
@@ -142,7 +140,7 @@ coro::task<void> snapshot_copies::convert(std::uint64_t ticket, std::uint64_t ha
     a.reply = {.handle = handle, .index = {}, .total = from->bytes(), .bytes = *piece, .note = {}};
     co_await pace_.after_piece(piece->size(), context_.loop.now() - begun);
   } else {
-    a = refused(wire::request_errc::internal, piece.error().message());
+    a = snapshot_answer(wire::request_errc::internal, piece.error().message());
   }
   end_piece(handle, piece.has_value(), from->done());
   answer(ticket, a);
@@ -185,7 +183,7 @@ bool snapshot_copies::is_idle() const {
 
 void snapshot_copies::end() {
   for (const auto& [ticket, done] : std::exchange(waiting_, {}))
-    done(refused(wire::request_errc::shutting_down, "the node is stopping"));
+    done(snapshot_answer(wire::request_errc::shutting_down, "the node is stopping"));
   copies_.clear();
   checks_.drop_before(coro::time_point::max());
 }
