@@ -4,8 +4,6 @@
 #include "coro/loop.hpp"
 #include "metrics/histogram.hpp"
 
-#include <atomic>
-#include <cstdint>
 #include <iterator>
 #include <mutex>
 #include <utility>

@@ -4,7 +4,6 @@
 #include "wire/codec_error.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <span>
 

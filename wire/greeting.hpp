@@ -1,13 +1,10 @@
 #pragma once
 
-#include "coro/loop.hpp"
 #include "coro/net.hpp"
 #include "coro/task.hpp"
 #include "wire/byte_buffer.hpp"
 #include "wire/frame.hpp"
 #include "wire/peer_codec.hpp"
-
-#include <boost/system/result.hpp>
 
 #include <list>
 #include <memory>

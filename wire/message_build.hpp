@@ -8,7 +8,6 @@
 #include "wire/frame.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <cstring>
 #include <span>
 #include <string_view>

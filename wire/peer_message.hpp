@@ -1,11 +1,11 @@
 #pragma once
 
-#include "consensus/types/out_of_line.hpp"
 #include "consensus/raft/message.hpp"
 #include "consensus/types/chunk.hpp"
 #include "consensus/types/configuration.hpp"
 #include "consensus/types/entry.hpp"
 #include "consensus/types/ids.hpp"
+#include "consensus/types/out_of_line.hpp"
 #include "wire/request_error.hpp"
 #include "wire/shared_bytes.hpp"
 
@@ -13,7 +13,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <variant>
 #include <vector>

@@ -4,8 +4,6 @@
 #include "wire/member_certificate.hpp"
 #include "wire/transport_impl.hpp"
 
-#include <boost/asio/error.hpp>
-
 #include <algorithm>
 #include <format>
 #include <utility>

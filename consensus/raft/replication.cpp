@@ -1,7 +1,5 @@
 #include "consensus/raft/state.hpp"
 
-#include "consensus/types/invariant.hpp"
-
 #include <algorithm>
 #include <utility>
 

@@ -1,5 +1,4 @@
 #include "consensus/raft/core.hpp"
-#include "consensus/raft/quorum.hpp"
 
 #include <algorithm>
 #include <format>

@@ -5,7 +5,6 @@
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/little_endian.hpp"
 
-#include <algorithm>
 #include <format>
 #include <utility>
 

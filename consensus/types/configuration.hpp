@@ -3,7 +3,6 @@
 #include "consensus/types/ids.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>

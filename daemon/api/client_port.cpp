@@ -17,14 +17,11 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/ip/address.hpp>
 
-#include <boost/system/system_error.hpp>
-
 #include <algorithm>
 #include <cstdint>
 #include <format>
 #include <span>
 #include <string>
-#include <string_view>
 #include <utility>
 
 namespace quorumd::api {

@@ -5,7 +5,6 @@
 
 #include <chrono>
 #include <format>
-#include <string>
 #include <utility>
 #include <variant>
 #include <vector>

@@ -3,7 +3,6 @@
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/result.hpp"
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

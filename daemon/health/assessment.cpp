@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <format>
-#include <utility>
 
 namespace quorumd::health {
 namespace {

@@ -4,7 +4,6 @@
 #include "config/values.hpp"
 #include "consensus/types/capacity.hpp"
 #include "coro/utc.hpp"
-#include "daemon/kv/quota.hpp"
 
 #include <absl/strings/str_join.h>
 #include <absl/time/time.h>

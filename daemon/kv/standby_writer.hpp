@@ -4,7 +4,6 @@
 #include "daemon/kv/store.hpp"
 
 #include <cstdint>
-#include <span>
 
 namespace quorumd::kv {
 

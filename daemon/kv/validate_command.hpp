@@ -3,8 +3,6 @@
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/result.hpp"
 
-#include <cstddef>
-
 namespace quorumd::kv {
 
 /// Validates what can be judged without the state: empty keys, options that exclude each other, the number of

@@ -7,7 +7,6 @@
 #include <cstddef>
 #include <string_view>
 #include <variant>
-#include <vector>
 
 namespace quorumd::ledger {
 namespace {

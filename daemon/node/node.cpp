@@ -5,7 +5,6 @@
 
 #include <boost/asio/co_spawn.hpp>
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

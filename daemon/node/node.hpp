@@ -2,8 +2,6 @@
 
 #include "consensus/storage/data_directory.hpp"
 #include "consensus/storage/wal.hpp"
-#include "coro/task_group.hpp"
-#include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/control/group_options.hpp"
 #include "daemon/node/control/group_set.hpp"
 #include "daemon/node/group/group.hpp"
@@ -18,7 +16,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 namespace quorumd::node {
 

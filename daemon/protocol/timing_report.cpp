@@ -1,6 +1,5 @@
 #include "daemon/protocol/timing_report.hpp"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 

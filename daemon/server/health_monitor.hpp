@@ -1,6 +1,5 @@
 #pragma once
 
-#include "coro/loop.hpp"
 #include "coro/task.hpp"
 #include "daemon/health/board.hpp"
 #include "daemon/node/node.hpp"

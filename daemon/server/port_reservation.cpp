@@ -10,7 +10,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <format>
-#include <string>
 
 namespace quorumd::daemon {
 

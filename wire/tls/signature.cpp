@@ -13,7 +13,6 @@
 #include <cstring>
 #include <format>
 #include <fstream>
-#include <vector>
 
 namespace quorumd::tls {
 

@@ -2,7 +2,6 @@
 
 #include "coro/clock.hpp"
 
-#include <chrono>
 #include <cstddef>
 #include <map>
 #include <mutex>

@@ -8,7 +8,6 @@
 #include "wire/tls/invitation.hpp"
 
 #include <format>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>

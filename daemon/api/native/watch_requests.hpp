@@ -2,14 +2,11 @@
 
 #include "daemon/api/session/reply_outbox.hpp"
 #include "daemon/api/session/service.hpp"
-#include "daemon/node/state/watches.hpp"
 #include "daemon/protocol/protocol.hpp"
 
 #include <cstdint>
 #include <list>
 #include <memory>
-#include <span>
-#include <string>
 
 namespace quorumd::api {
 

@@ -1,6 +1,5 @@
 #include "daemon/archive/stores/aws_error.hpp"
 
-#include "daemon/archive/stores/http_url.hpp"
 #include "daemon/archive/stores/xml.hpp"
 #include "wire/uri/uri.hpp"
 

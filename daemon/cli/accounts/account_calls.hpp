@@ -3,7 +3,6 @@
 #include "coro/task.hpp"
 #include "daemon/cli/framework/access/command_context.hpp"
 #include "daemon/cli/framework/grammar/args.hpp"
-#include "daemon/kv/command.hpp"
 
 #include <functional>
 #include <string>

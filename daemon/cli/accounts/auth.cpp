@@ -3,7 +3,6 @@
 #include "daemon/kv/result.hpp"
 
 #include <string>
-#include <utility>
 
 namespace quorumd::cli {
 namespace {

@@ -7,7 +7,6 @@
 #include <format>
 #include <optional>
 #include <string>
-#include <utility>
 
 namespace quorumd::cli {
 namespace {

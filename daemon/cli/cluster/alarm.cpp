@@ -5,10 +5,7 @@
 #include "daemon/health/alarms.hpp"
 #include "daemon/health/assessment.hpp"
 
-#include <algorithm>
-#include <cstdint>
 #include <format>
-#include <string_view>
 #include <vector>
 
 namespace quorumd::cli {

@@ -5,7 +5,6 @@
 #include "daemon/cli/framework/access/encryption.hpp"
 #include "daemon/cli/framework/access/streams.hpp"
 #include "daemon/cli/framework/command.hpp"
-#include "daemon/cli/framework/terminal/time_text.hpp"
 
 #include <algorithm>
 #include <boost/asio/signal_set.hpp>

@@ -4,10 +4,8 @@
 #include "daemon/node/state/snapshots/backup_origin.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <chrono>
-#include <cstdio>
 #include <fcntl.h>
 #include <format>
 #include <sys/file.h>

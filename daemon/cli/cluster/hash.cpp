@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <format>
 #include <map>
-#include <string_view>
 #include <utility>
 
 namespace quorumd::cli {

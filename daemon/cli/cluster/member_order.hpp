@@ -4,7 +4,6 @@
 #include "daemon/protocol/members.hpp"
 
 #include <optional>
-#include <string>
 #include <vector>
 
 namespace quorumd::cli {

@@ -5,7 +5,6 @@
 #include "daemon/cli/framework/command.hpp"
 #include "daemon/receipt/verify.hpp"
 
-#include <algorithm>
 #include <cstdint>
 #include <format>
 #include <string>

@@ -6,7 +6,6 @@
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/cli/framework/terminal/json_output.hpp"
 #include "daemon/cli/framework/terminal/progress_bar.hpp"
-#include "daemon/cli/framework/terminal/terminal.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
 #include "daemon/node/hotstuff/survivor_export.hpp"
 

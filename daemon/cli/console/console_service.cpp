@@ -13,7 +13,6 @@
 #include <format>
 #include <optional>
 #include <utility>
-#include <variant>
 
 namespace quorumd::cli {
 namespace {

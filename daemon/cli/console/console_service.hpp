@@ -8,7 +8,6 @@
 #include "daemon/cli/framework/views/client_rows.hpp"
 
 #include <string>
-#include <string_view>
 
 namespace quorumd::cli {
 

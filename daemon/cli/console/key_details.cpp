@@ -7,8 +7,6 @@
 #include "daemon/client/key_versions.hpp"
 #include "wire/uri/uri.hpp"
 
-#include <algorithm>
-#include <optional>
 #include <utility>
 
 namespace quorumd::cli {

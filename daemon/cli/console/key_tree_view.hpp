@@ -6,10 +6,8 @@
 
 #include <boost/system/result.hpp>
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace quorumd::cli {

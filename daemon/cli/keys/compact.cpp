@@ -1,4 +1,3 @@
-#include "config/values.hpp"
 #include "consensus/types/number.hpp"
 #include "daemon/cli/framework/command.hpp"
 

@@ -3,7 +3,6 @@
 #include "config/exit_codes.hpp"
 #include "coro/text_file.hpp"
 #include "daemon/cli/framework/access/streams.hpp"
-#include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/kv/command.hpp"
 
 #include <absl/strings/ascii.h>

@@ -6,7 +6,6 @@
 #include "daemon/client/range_pages.hpp"
 #include "daemon/receipt/statement.hpp"
 
-#include <algorithm>
 #include <format>
 #include <utility>
 

@@ -3,7 +3,6 @@
 #include "daemon/cli/framework/grammar/args.hpp"
 #include "daemon/client/range_pages.hpp"
 
-#include <string>
 #include <vector>
 
 namespace quorumd::cli {

@@ -5,8 +5,6 @@
 #include "daemon/cli/keys/lease_name.hpp"
 #include "daemon/client/lease_life.hpp"
 
-#include <algorithm>
-#include <chrono>
 #include <format>
 #include <optional>
 #include <string>

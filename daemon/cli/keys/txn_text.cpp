@@ -1,7 +1,6 @@
 #include "daemon/cli/keys/txn_text.hpp"
 
 #include "config/exit_codes.hpp"
-#include "config/values.hpp"
 #include "consensus/types/number.hpp"
 #include "coro/text_file.hpp"
 #include "daemon/cli/framework/grammar/args.hpp"

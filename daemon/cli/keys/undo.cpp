@@ -1,5 +1,4 @@
 
-#include "config/values.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/types/hex.hpp"
 #include "consensus/types/number.hpp"

@@ -8,8 +8,6 @@
 #include <chrono>
 #include <format>
 #include <string>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 namespace quorumd::cli {

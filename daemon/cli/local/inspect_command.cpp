@@ -8,7 +8,6 @@
 #include "daemon/etcd_files/etcd_import.hpp"
 
 #include <format>
-#include <utility>
 
 namespace quorumd::cli {
 namespace {

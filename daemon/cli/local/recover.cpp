@@ -10,7 +10,6 @@
 #include <format>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace quorumd::cli {

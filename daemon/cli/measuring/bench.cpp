@@ -6,7 +6,6 @@
 #include "daemon/kv/value_delta.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <cstring>
 #include <format>

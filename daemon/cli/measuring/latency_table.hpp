@@ -2,7 +2,6 @@
 
 #include "daemon/cli/framework/views/node_metrics.hpp"
 
-#include <chrono>
 #include <string>
 
 namespace quorumd::cli {

@@ -3,11 +3,11 @@
 #include "daemon/cli/framework/terminal/escapes.hpp"
 #include "daemon/cli/framework/terminal/json_output.hpp"
 #include "daemon/cli/framework/views/group_status.hpp"
+#include "daemon/health/rows.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <format>
-#include <vector>
 
 namespace quorumd::cli {
 namespace {

@@ -11,7 +11,6 @@
 #include "daemon/kv/copy_limits.hpp"
 #include "daemon/marks/mark.hpp"
 
-#include <algorithm>
 #include <filesystem>
 #include <format>
 #include <optional>

@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 #include <variant>
-#include <vector>
 
 /// Users, roles, permissions and tokens, and who sent a command.
 namespace quorumd::kv::codec {

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <cstring>
 #include <format>
-#include <string>
 #include <variant>
 #include <vector>
 

@@ -1,7 +1,5 @@
 #include "daemon/kv/codec/schema.hpp"
 
-#include <algorithm>
-#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>

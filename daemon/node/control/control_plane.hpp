@@ -21,8 +21,6 @@
 #include "wire/handshake.hpp"
 #include "wire/peer_sender.hpp"
 
-#include <string>
-
 namespace quorumd::node {
 
 class group_set;

@@ -4,8 +4,6 @@
 #include "daemon/node/control/group_lookup.hpp"
 #include "daemon/node/keyspace/tenants/catalog_service.hpp"
 
-#include <functional>
-#include <string>
 #include <utility>
 #include <vector>
 

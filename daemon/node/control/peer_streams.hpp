@@ -1,6 +1,5 @@
 #pragma once
 
-#include "daemon/node/common/members/node_observer.hpp"
 #include "daemon/node/common/members/peer_registry.hpp"
 #include "daemon/node/control/peer_switch.hpp"
 #include "daemon/node/group/group.hpp"
@@ -8,7 +7,6 @@
 
 #include "daemon/node/control/environment.hpp"
 #include <functional>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>

@@ -9,11 +9,9 @@
 #include "daemon/node/group/ordering.hpp"
 #include "daemon/node/keyspace/keyspace_set.hpp"
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <string>
 #include <utility>
 #include <variant>
 #include <vector>

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <array>
 #include <format>
-#include <string>
 #include <utility>
 #include <variant>
 

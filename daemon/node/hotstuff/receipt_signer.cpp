@@ -5,7 +5,6 @@
 #include "daemon/node/hotstuff/peer_lanes.hpp"
 #include "daemon/receipt/statement.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace quorumd::node {

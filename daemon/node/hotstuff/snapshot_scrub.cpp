@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <format>
-#include <memory>
 #include <utility>
 
 namespace quorumd::node {

@@ -16,7 +16,6 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
-#include <memory>
 #include <string>
 
 namespace quorumd::node {

@@ -8,10 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 namespace quorumd::node {

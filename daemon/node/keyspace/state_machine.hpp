@@ -1,7 +1,6 @@
 #pragma once
 
 #include "daemon/health/board.hpp"
-#include "daemon/kv/watch.hpp"
 #include "daemon/node/common/members/member_answer.hpp"
 #include "daemon/node/common/requests/pending_table.hpp"
 #include "daemon/node/common/requests/request.hpp"
@@ -12,8 +11,6 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <string_view>
-#include <vector>
 
 namespace quorumd::node {
 

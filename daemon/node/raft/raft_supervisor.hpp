@@ -4,8 +4,6 @@
 #include "daemon/node/group/peer_event.hpp"
 
 #include <cstdint>
-#include <string>
-#include <vector>
 
 namespace quorumd::node {
 

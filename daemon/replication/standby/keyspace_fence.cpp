@@ -1,7 +1,6 @@
 #include "daemon/replication/standby/fence.hpp"
 
 #include <format>
-#include <string>
 
 namespace quorumd::standby {
 namespace {

@@ -3,7 +3,6 @@
 #include "config/phrases/phrases.hpp"
 #include "daemon/replication/mirror/change_feed.hpp"
 
-#include <algorithm>
 #include <format>
 #include <string>
 

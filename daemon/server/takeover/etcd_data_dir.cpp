@@ -12,7 +12,6 @@
 #include "daemon/server/takeover/inheritance.hpp"
 #include "daemon/telemetry/service_manager.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
 #include <filesystem>

@@ -5,7 +5,6 @@
 #include "daemon/api/etcd/services/services.hpp"
 
 #include <format>
-#include <string>
 #include <string_view>
 #include <utility>
 

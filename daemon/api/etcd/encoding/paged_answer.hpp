@@ -1,6 +1,5 @@
 #pragma once
 
-#include "daemon/api/etcd/encoding/grpc_text.hpp"
 #include "daemon/api/etcd/encoding/message_writer.hpp"
 #include "daemon/api/session/session_context.hpp"
 #include "daemon/kv/paging.hpp"
@@ -14,7 +13,6 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 

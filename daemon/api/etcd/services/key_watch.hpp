@@ -5,7 +5,6 @@
 #include "daemon/api/etcd/encoding/event_encoder.hpp"
 #include "daemon/api/etcd/encoding/staging.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <initializer_list>

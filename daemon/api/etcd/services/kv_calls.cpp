@@ -5,7 +5,6 @@
 #include "daemon/kv/validate_command.hpp"
 
 #include <cstddef>
-#include <optional>
 #include <utility>
 
 namespace quorumd::api::etcd {

@@ -6,10 +6,8 @@
 #include "receipt.pb.h"
 
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
-#include <utility>
 
 namespace quorumd::api::etcd {
 namespace {

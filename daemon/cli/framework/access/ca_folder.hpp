@@ -3,7 +3,6 @@
 #include "daemon/cli/framework/terminal/command_error.hpp"
 #include "wire/tls/authority.hpp"
 
-#include <chrono>
 #include <cstdint>
 #include <string>
 #include <utility>

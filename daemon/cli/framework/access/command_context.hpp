@@ -1,7 +1,6 @@
 #pragma once
 
 #include "coro/loop.hpp"
-#include "coro/net.hpp"
 #include "coro/task.hpp"
 #include "daemon/cli/framework/grammar/args.hpp"
 #include "daemon/client/client.hpp"
@@ -15,8 +14,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <utility>
-#include <variant>
 #include <vector>
 
 namespace quorumd::cli {

@@ -5,7 +5,6 @@
 #include "consensus/types/number.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdint>
 #include <format>
 #include <numeric>

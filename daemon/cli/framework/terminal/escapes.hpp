@@ -3,7 +3,6 @@
 #include "config/phrases/phrases.hpp"
 #include "daemon/cli/framework/terminal/command_error.hpp"
 
-#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>

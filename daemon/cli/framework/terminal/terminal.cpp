@@ -15,7 +15,6 @@
 #include <cstdio>
 #include <cstring>
 #include <format>
-#include <utility>
 
 namespace quorumd::cli {
 namespace {

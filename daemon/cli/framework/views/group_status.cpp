@@ -5,7 +5,6 @@
 #include "daemon/health/group_progress.hpp"
 #include "daemon/protocol/verification.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <format>

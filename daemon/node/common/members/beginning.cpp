@@ -1,6 +1,5 @@
 #include "daemon/node/common/members/beginning.hpp"
 
-#include <algorithm>
 #include <format>
 #include <utility>
 

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "coro/clock.hpp"
 #include "daemon/node/common/members/administration.hpp"
 #include "daemon/node/common/members/member_answer.hpp"
 #include "daemon/protocol/protocol.hpp"

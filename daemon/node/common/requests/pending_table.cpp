@@ -1,7 +1,5 @@
 #include "daemon/node/common/requests/pending_table.hpp"
 
-#include "consensus/types/invariant.hpp"
-
 #include <utility>
 
 namespace quorumd::node {

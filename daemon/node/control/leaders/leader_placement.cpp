@@ -3,7 +3,6 @@
 #include "consensus/raft/quorum.hpp"
 #include "daemon/node/control/members/group_members.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace quorumd::node {

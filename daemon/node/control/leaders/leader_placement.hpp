@@ -2,7 +2,6 @@
 
 #include "consensus/raft/core.hpp"
 #include "consensus/storage/wal.hpp"
-#include "coro/clock.hpp"
 #include "daemon/node/common/members/group_board.hpp"
 #include "daemon/node/common/members/peer_map.hpp"
 #include "daemon/node/common/turn_context.hpp"

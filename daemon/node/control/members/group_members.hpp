@@ -5,7 +5,6 @@
 
 #include <optional>
 #include <span>
-#include <vector>
 
 /// Only the first group decides who the members are, and every further group follows it. These rules keep two promises:
 ///

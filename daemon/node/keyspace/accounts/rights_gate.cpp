@@ -3,7 +3,6 @@
 #include "daemon/kv/codec/command_codec.hpp"
 
 #include <chrono>
-#include <memory>
 #include <utility>
 #include <variant>
 

@@ -9,7 +9,6 @@
 #include <cstddef>
 #include <format>
 #include <utility>
-#include <variant>
 #include <vector>
 
 namespace quorumd::node {

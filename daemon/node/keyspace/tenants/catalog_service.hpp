@@ -3,12 +3,9 @@
 #include "daemon/node/keyspace/tenants/catalog_writer.hpp"
 #include "daemon/node/keyspace/tenants/tenant_table.hpp"
 
-#include <cstdint>
 #include <format>
-#include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 
 namespace quorumd::node {
 

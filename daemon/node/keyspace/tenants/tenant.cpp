@@ -3,9 +3,7 @@
 #include "daemon/kv/version.hpp"
 #include "daemon/node/keyspace/keyspace_scheduler.hpp"
 
-#include <algorithm>
 #include <array>
-#include <chrono>
 #include <utility>
 
 namespace quorumd::node {

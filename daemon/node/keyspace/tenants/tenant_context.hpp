@@ -3,12 +3,9 @@
 #include "daemon/node/keyspace/keyspace_host.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/snapshots/disposal.hpp"
-#include "wire/peer_message.hpp"
 
-#include <cstdint>
 #include <memory>
 #include <utility>
-#include <vector>
 
 namespace quorumd::node {
 

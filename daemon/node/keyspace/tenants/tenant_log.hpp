@@ -3,10 +3,7 @@
 #include "daemon/node/keyspace/tenants/tenant_allowance.hpp"
 #include "daemon/node/keyspace/tenants/tenant_context.hpp"
 
-#include <cstddef>
-#include <cstdint>
 #include <span>
-#include <string>
 
 namespace quorumd::node {
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "consensus/raft/core.hpp"
-#include "consensus/types/configuration.hpp"
 #include "daemon/node/common/members/peer_map.hpp"
 #include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/keyspace/state_machine.hpp"
@@ -19,7 +18,6 @@
 #include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/snapshots/snapshot_copies.hpp"
 #include "daemon/node/state/snapshots/snapshot_folder.hpp"
-#include "wire/peer_message.hpp"
 
 #include <cstdint>
 #include <optional>

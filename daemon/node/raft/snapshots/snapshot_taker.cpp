@@ -3,7 +3,6 @@
 #include "consensus/types/invariant.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <format>
 #include <utility>

@@ -16,7 +16,6 @@
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 

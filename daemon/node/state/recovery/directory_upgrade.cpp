@@ -9,7 +9,6 @@
 #include "daemon/node/state/snapshots/state_writer.hpp"
 #include "wire/peer_message.hpp"
 
-#include <algorithm>
 #include <format>
 #include <utility>
 

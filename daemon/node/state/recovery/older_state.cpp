@@ -5,7 +5,6 @@
 #include "daemon/kv/codec/snapshot_codec.hpp"
 #include "daemon/kv/snapshot.hpp"
 
-#include <algorithm>
 #include <format>
 #include <utility>
 #include <variant>

@@ -13,7 +13,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
 
 namespace quorumd::etcd_files {
 class etcd_export;
