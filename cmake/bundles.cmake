@@ -19,11 +19,15 @@ quorumd_bundle(cli warm cli)
 quorumd_bundle(version warm version) # changes with every commit
 
 # The libraries of the tests.
+quorumd_bundle(support warm memory_files bug_names named_network packed_frame model)
+quorumd_bundle(samples warm samples raw_client)
+quorumd_bundle(calls warm every_call chartered_store)
+quorumd_bundle(bare_cores warm bare_cores)
 quorumd_bundle(sim_world warm sim_world sim_etcd)
 quorumd_bundle(sim_nodes warm sim_nodes sim_clients)
 quorumd_bundle(sim_runs warm sim_usage sim_standby sim_cluster)
-quorumd_bundle(cores warm raft_world model model_trace model_explore bare_cores)
-quorumd_bundle(support warm memory_files bug_names named_network packed_frame)
-quorumd_bundle(samples warm samples raw_client)
-quorumd_bundle(rig warm node_rig grpc_client every_call chartered_store)
+
+# Only programs with doctest can link these.
+quorumd_bundle(raft_world warm raft_world model_trace model_explore)
+quorumd_bundle(rig warm node_rig grpc_client)
 quorumd_bundle(harness warm cluster_harness)

@@ -24,8 +24,9 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # wants a virtual destructor for it.
   target_compile_options(quorumd_flags INTERFACE
     -Wno-missing-field-initializers -Wno-shadow -Wno-subobject-linkage -Wno-non-virtual-dtor)
-  # The optimizer reports these in correct code of libraries: Asio's recycled frames, and std::optional and std::variant.
-  target_compile_options(quorumd_flags INTERFACE -Wno-mismatched-new-delete -Wno-maybe-uninitialized)
+  # The optimizer reports these in correct code of libraries: Asio's recycled frames, std::optional and std::variant,
+  # and the copy of a Boost small_vector.
+  target_compile_options(quorumd_flags INTERFACE -Wno-mismatched-new-delete -Wno-maybe-uninitialized -Wno-stringop-overread)
   # The compiler collects its garbage less often. It then needs up to 2 GiB for a bundle (jobs_max in cmake/dev/build.sh).
   target_compile_options(quorumd_flags INTERFACE --param=ggc-min-heapsize=1000000 -pipe)
   # Boost::json defines these, and GCC refuses a precompiled header that was made without them.
@@ -37,10 +38,8 @@ target_compile_definitions(quorumd_flags INTERFACE
   QUORUMD_VERSION="${PROJECT_VERSION}")
 target_include_directories(quorumd_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorumd_flags INTERFACE Threads::Threads)
-# With less analysis, GCC takes the copy of a Boost small_vector for a read beyond its end.
-set(light_optimization -O1 $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
 if(QUORUMD_QUICK AND NOT QUORUMD_SANITIZE)
-  target_compile_options(quorumd_flags INTERFACE ${light_optimization} -UNDEBUG)
+  target_compile_options(quorumd_flags INTERFACE -O1 -UNDEBUG)
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   target_compile_options(quorumd_flags INTERFACE -O2 $<$<NOT:$<BOOL:${QUORUMD_COLD}>>:-g1> -UNDEBUG)
 endif()
@@ -79,7 +78,7 @@ if(QUORUMD_SANITIZE STREQUAL "asan")
   target_link_options(quorumd_flags INTERFACE -fsanitize=address,undefined)
 elseif(QUORUMD_SANITIZE STREQUAL "tsan")
   # GCC warns that the sanitizer ignores fences. Only Asio has some, and it orders its handlers by locks too.
-  target_compile_options(quorumd_flags INTERFACE -fsanitize=thread ${light_optimization} -g1 $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
+  target_compile_options(quorumd_flags INTERFACE -fsanitize=thread -O1 -g1 $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
   target_link_options(quorumd_flags INTERFACE -fsanitize=thread)
 elseif(QUORUMD_SANITIZE)
   message(FATAL_ERROR "QUORUMD_SANITIZE is '${QUORUMD_SANITIZE}': expected asan, tsan or nothing")

@@ -1,10 +1,10 @@
 # ./dev build. Each type of build is a preset in CMakePresets.json.
 
-# The number of parallel compilers. It depends on the processors and the free memory, 1.5 GiB for each.
+# The number of parallel compilers. It depends on the processors and the free memory, 2 GiB for each.
 jobs_max() {
   local processors by_memory
   processors=$(nproc)
-  by_memory=$(awk '/^MemAvailable:/ { print int($2 / 1572864) }' /proc/meminfo)
+  by_memory=$(awk '/^MemAvailable:/ { print int($2 / 2097152) }' /proc/meminfo)
   [ "$by_memory" -ge 1 ] || by_memory=1
   echo $((processors < by_memory ? processors : by_memory))
 }
