@@ -25,12 +25,12 @@ out_of_line<Variant>::out_of_line() = default;
 template <class Variant>
 out_of_line<Variant>::out_of_line(const out_of_line&) = default;
 template <class Variant>
-out_of_line<Variant>::out_of_line(out_of_line&&) noexcept = default;
+[[gnu::flatten]] out_of_line<Variant>::out_of_line(out_of_line&&) noexcept = default;
 template <class Variant>
 out_of_line<Variant>& out_of_line<Variant>::operator=(const out_of_line&) = default;
 template <class Variant>
-out_of_line<Variant>& out_of_line<Variant>::operator=(out_of_line&&) noexcept = default;
+[[gnu::flatten]] out_of_line<Variant>& out_of_line<Variant>::operator=(out_of_line&&) noexcept = default;
 template <class Variant>
-out_of_line<Variant>::~out_of_line() = default;
+[[gnu::flatten]] out_of_line<Variant>::~out_of_line() = default;
 
 } // namespace quorumd

@@ -1,6 +1,7 @@
 quorumd_library(memory_files SOURCES memory_files.cpp USES quorumd_storage)
 quorumd_library(bug_names SOURCES bug_names.cpp USES quorumd_types)
 quorumd_library(named_network SOURCES named_network.cpp USES quorumd_coro)
+find_package(PkgConfig REQUIRED)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 quorumd_library(packed_frame SOURCES packed_frame.cpp USES quorumd_wire)
 quorumd_links(packed_frame PkgConfig::ZSTD)
