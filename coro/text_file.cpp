@@ -1,5 +1,6 @@
 #include "coro/text_file.hpp"
 
+#include <absl/strings/str_replace.h>
 #include <boost/locale/utf.hpp>
 
 #include <fcntl.h>
@@ -109,6 +110,7 @@ void text_decoder::convert_utf16(std::string& out) {
     const utf::code_point character = utf::utf_traits<char16_t>::decode(at, units.end());
     if (character == utf::illegal) error_ = no_text(text_fault::broken_utf16);
     if (character == utf::illegal || character == utf::incomplete) break;
+    if (character == '\n') ++error_line_;
     utf::utf_traits<char>::encode(character, std::back_inserter(out));
   }
   waiting_.erase(0, 2 * static_cast<std::size_t>(done - units.begin()));
@@ -120,10 +122,8 @@ file_text decode_text(std::string_view file) {
   decoder.feed(text, file);
   decoder.finish(text);
   if (decoder.error()) return decoder.error();
-  std::size_t size = 0;
-  for (char before = 0; const char c : text)
-    if (std::exchange(before, c) != '\r' || c != '\n') text[size++] = c == '\r' ? '\n' : c;
-  text.resize(size);
+  absl::StrReplaceAll({{"\r\r\n", "\n"}, {"\r\n", "\n"}, {"\r", "\n"}}, &text);
+  absl::StrReplaceAll({{"\n\xef\xbb\xbf", "\n"}}, &text);
   return text;
 }
 

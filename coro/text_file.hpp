@@ -24,6 +24,7 @@ class text_decoder {
 
   /// Why the file is no text. After an error, the decoder appends nothing.
   [[nodiscard]] boost::system::error_code error() const { return error_; }
+  [[nodiscard]] std::uint64_t error_line() const { return error_line_; }
   [[nodiscard]] bool is_utf16() const { return from_ == encoding::utf16_le || from_ == encoding::utf16_be; }
 
  private:
@@ -35,9 +36,11 @@ class text_decoder {
   encoding from_ = encoding::unknown;
   std::string waiting_;
   boost::system::error_code error_;
+  std::uint64_t error_line_ = 1;
 };
 
-/// Decodes a whole file that holds no values of keys. CR LF and CR become LF.
+/// Decodes a whole file that holds no values of keys. CR LF and CR become LF, and so does the CR CR LF of a
+/// file that was converted twice. Joined files may have a byte order mark at the start of any line.
 [[nodiscard]] boost::system::result<std::string> decode_text(std::string_view file);
 
 /// Reads a small file that the user names. A pipe has its bytes only once, but a command may need them several times,

@@ -17,10 +17,14 @@ std::uint8_t byte_at(std::string_view s, std::size_t i) {
 } // namespace
 
 void append_escaped(std::string& out, std::string_view bytes) {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '\\'; };
   while (!bytes.empty()) {
     const std::uint8_t c = byte_at(bytes, 0);
     std::size_t n = 1;
-    if (c == '\t') {
+    if (is_plain(bytes.front())) {
+      n = static_cast<std::size_t>(std::ranges::find_if_not(bytes, is_plain) - bytes.begin());
+      out.append(bytes.substr(0, n));
+    } else if (c == '\t') {
       out += "\\t";
     } else if (c == '\n') {
       out += "\\n";

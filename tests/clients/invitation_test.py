@@ -123,6 +123,15 @@ class Invitations(unittest.TestCase):
         restore("backup", "plain", "--without-tls")
         check_serves("plain", "0.0.0.0", "--user", "app:secret")
 
+    def test_a_certificate_that_never_expires_is_not_expired(self):
+        c = self.guarded()
+        for days in ("100000", "2900000"):
+            run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=far", "-days", days,
+                 "-keyout", c.file("far.key"), "-out", c.file("far.crt")])
+            shown = c.cert("show", c.file("far.crt")).stdout
+            self.assertIn("2200-01-01", shown)
+            self.assertNotIn("expired", shown)
+
     def test_a_user_has_a_certificate_of_its_own_kind(self):
         c = self.guarded()
         c.cert("issue", "--user", "ann", "--force")

@@ -44,7 +44,22 @@ TEST_CASE("a file that is no text is refused with the cause") {
 }
 
 TEST_CASE("the lines of a whole file end with LF") {
-  CHECK(decode_text("a\r\nb\rc\n\r\r\n\nd\r").value() == "a\nb\nc\n\n\n\nd\n");
+  CHECK(decode_text("a\r\nb\rc\n\r\r\n\nd\r").value() == "a\nb\nc\n\n\nd\n");
+}
+
+TEST_CASE("joined files give the same text as each of them alone") {
+  const std::string mark = "\xef\xbb\xbf";
+  for (const std::string end : {"\n", "\r\n", "\r", "\r\r\n"})
+    for (const std::string& first : {mark, std::string()})
+      CHECK(decode_text(first + "[a]" + end + "k=1" + end + mark + "[b]" + end).value() == "[a]\nk=1\n[b]\n");
+}
+
+TEST_CASE("the decoder names the line with half a character") {
+  text_decoder decoder;
+  std::string text;
+  decoder.feed(text, std::string_view("\xff\xfez\0\n\0\x00\xdcz\0\n\0", 12));
+  CHECK(decoder.error());
+  CHECK(decoder.error_line() == 2);
 }
 
 } // namespace

@@ -50,6 +50,7 @@ TEST_CASE("percent-encoding restores every byte") {
   CHECK(decoded("a+%2f") == "a+/");
   CHECK(decoded("") == "");
   for (const char* bad : {"%", "%1", "%zz", "%+1", "a%4"}) CHECK_MESSAGE(!decoded(bad), bad);
+  CHECK(decoded_where_valid("CORP%5Cann:100%sure%40%4%") == "CORP\\ann:100%sure@%4%");
 }
 
 } // namespace quorumd::uri

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -141,7 +142,9 @@ std::string read_revocation_lists(const std::string& path, std::vector<crl_ptr>&
 std::chrono::system_clock::time_point time_of(const ASN1_TIME* t) {
   std::tm parts{};
   if (t == nullptr || ASN1_TIME_to_tm(t, &parts) != 1) return {};
-  return std::chrono::system_clock::from_time_t(::timegm(&parts));
+  // The clock's nanoseconds overflow in 2262, and a certificate that never expires names the year 9999.
+  constexpr std::chrono::sys_seconds latest = std::chrono::sys_days(std::chrono::year(2200) / 1 / 1);
+  return std::clamp(std::chrono::sys_seconds(std::chrono::seconds(::timegm(&parts))), {}, latest);
 }
 
 std::string name_text(const X509_NAME* name) {

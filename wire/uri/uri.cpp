@@ -54,4 +54,14 @@ std::optional<std::string> decoded(std::string_view text) {
   return checked->decode();
 }
 
+std::string decoded_where_valid(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const auto escaped = text.starts_with('%') ? decoded(text.substr(0, 3)) : std::nullopt;
+    out += escaped ? escaped->front() : text.front();
+    text.remove_prefix(escaped ? 3 : 1);
+  }
+  return out;
+}
+
 } // namespace quorumd::uri

@@ -6,7 +6,7 @@
 #include <vector>
 
 /// URLs as people and programs write them. Unlike in RFC 3986, any part may have any character: an IPv6 zone, a space
-/// in a path, or the raw braces that curl sends. Only decoded() decodes.
+/// in a path, or the raw braces that curl sends.
 namespace quorumd::uri {
 
 /// Views of the parsed text.
@@ -33,5 +33,7 @@ struct request_target {
 [[nodiscard]] std::string encoded(std::string_view bytes, std::string_view plain = "-._~");
 /// Returns nothing if a `%` is not followed by two hexadecimal digits. A `+` stays.
 [[nodiscard]] std::optional<std::string> decoded(std::string_view text);
+/// The same, but such a `%` stays.
+[[nodiscard]] std::string decoded_where_valid(std::string_view text);
 
 } // namespace quorumd::uri

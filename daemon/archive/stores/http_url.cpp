@@ -38,8 +38,7 @@ std::optional<http_url> parse_http_url(std::string_view text, coro::scheme usual
   if (!parts->path.empty()) url.path = parts->path;
   text = parts->authority;
   if (const std::size_t at = text.rfind('@'); at != std::string_view::npos) {
-    const std::string written(text.substr(0, at));
-    url.user_info = uri::decoded(written).value_or(written); // a password may have a raw %
+    url.user_info = uri::decoded_where_valid(text.substr(0, at)); // a password may have a raw %
     text.remove_prefix(at + 1);
   }
   const bool has_port = text.contains(':') && !text.ends_with(']');
