@@ -16,7 +16,7 @@ import types
 import unittest
 import urllib.request
 
-from cluster import QUORUMD, eventually, freeze, need, run
+from cluster import QUORUMD, Cluster, eventually, freeze, need, run
 from hotstuff_fixture import KEYS
 from hotstuff_rig import SMALL, Consortium, Load, Member, Relay, edited, new_address
 from sites_rig import Single, converge, folder, spawn
@@ -587,6 +587,28 @@ class Charters(Case):
                 c.members[3].put("m4/a", "2")
                 self.agree(c.members)
                 self.assertEqual(c.members[3].keys(), "m2/a\t1\nm4/a\t2\n")
+
+    def test_a_cluster_that_began_with_a_backup_of_raft_starts_again(self):
+        source, standby = Cluster("source", 1, ip_offset=1), Cluster("standby", 1, ip_offset=2)
+        self.addCleanup(source.close)
+        self.addCleanup(standby.close)
+        source.cli(0, "put", "m2/a", "1")
+        spawn([QUORUMD, "--endpoint", standby.client(0), "standby", "run", "--from", source.client(0)])
+        plain, promoted = (folder() / name for name in ("plain.snap", "promoted.snap"))
+        source.cli(0, "snapshot", "save", plain)
+        eventually(lambda: standby.cli(0, "standby", "promote", "--yes", check=False).returncode == 0)
+        standby.cli(0, "snapshot", "save", promoted)
+        for backup in (plain, promoted):
+            with self.subTest(backup.name):
+                c = self.prepared(backup=backup)
+                for m in c.members[:3]:
+                    m.settings["hotstuff.backup"] = backup
+                c.start()
+                c.members[0].stop()
+                c.members[0].start()
+                c.members[3].put("m4/a", "2")
+                self.agree(c.members)
+                self.assertEqual(c.members[0].keys(), "m2/a\t1\nm4/a\t2\n")
 
     def test_a_backup_leaves_no_copy_on_the_member(self):
         m = self.started().members[0]

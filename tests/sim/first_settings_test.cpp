@@ -58,7 +58,7 @@ TEST_CASE("a leader that enforces its settings sets the limit of age in a new cl
   for (const node_id id : w.cluster().ids()) {
     const kv::store& store = w.cluster().the_node(id).the_keyspace().store();
     CHECK(store.settings() == p.group.initial);
-    CHECK(kv::has_level(store, kv::level_max));
+    CHECK(kv::has_level(store, kv::link_level));
     CHECK_FALSE(kv::has_level(store, kv::keyspace_level));
   }
 }

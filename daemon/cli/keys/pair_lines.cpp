@@ -301,7 +301,8 @@ result<std::optional<key_value>> pair_lines::next_entry() {
 
 result<std::optional<key_value>> pair_lines::next() {
   auto pair = next_in_buffer();
-  if (pair && !*pair && text_.error()) return usage(std::format("line {}: this is not text: {}", text_.error_line(), text_.error().message()));
+  if (pair && !*pair && text_.error())
+    return usage(std::format("line {}: this is not text: {}", text_.error_line(), text_.error().message()));
   return pair;
 }
 

@@ -117,7 +117,10 @@ storage::result<kept_snapshot> write_common(const snapshot_place& place, const h
   for (snapshot_source source(state, &ledger); !source.done();) {
     source.next(block, ledger_piece_bytes);
     if (block.bytes().empty()) continue;
-    (void)sum.add(block.bytes());
+    if (!sum.add(block.bytes())) // no later start could read the file
+      return storage::error(storage::error_code::foreign, place.directory,
+                            "a HotStuff cluster cannot begin with this backup. If it is a standby's, promote the "
+                            "standby, and take another");
     if (auto written = (*writer)->append(block.bytes()); !written) return written.error();
   }
   const auto file = (*writer)->finish();

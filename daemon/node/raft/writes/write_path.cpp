@@ -245,7 +245,8 @@ bool write_path::has_older_member() const {
 }
 
 /// Proposes the level at most once a term. A state that lags behind the log costs one needless entry.
-void write_path::raise_level(std::uint16_t level, term& done_in) {
+void write_path::raise_level(std::uint16_t level) {
+  term& done_in = raised_in_.at(level);
   if (done_in == soft_.term || has_older_member()) return;
   if (kv::has_level(state_.store(), level) || commands_log_.propose(kv::command(kv::raise_level{level})))
     done_in = soft_.term;
@@ -259,7 +260,7 @@ bool write_path::has_its_level(write_request& r) {
                        "not every member is known to support this request: upgrade and start all members first");
     return false;
   }
-  if (r.level == kv::keyspace_level) raise_level(kv::keyspace_level, keyspaces_raised_in_);
+  raise_level(std::max(r.level, usual_level));
   waiting_.block();
   return false;
 }
@@ -278,7 +279,7 @@ void write_path::pass_questions() {
 }
 
 void write_path::propose() {
-  if (soft_.leads()) raise_level(kv::level_max, raised_in_);
+  if (soft_.leads()) raise_level(usual_level);
   pass_questions();
   begin_turn();
   while (write_request* const r = next()) {

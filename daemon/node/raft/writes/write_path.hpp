@@ -22,6 +22,7 @@
 #include "daemon/node/state/store_quota.hpp"
 #include "wire/peer_sender.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -34,10 +35,13 @@ namespace quorumd::node {
 /// them. Renewals and other small questions about leases need no entry, so they pass the writes that wait. Belongs to
 /// the group's loop.
 ///
-/// Before its first write, a leader raises the state to kv::level_max, unless a member has an older peer version. Only
-/// kv::keyspace_level waits for the first keyspace, because it also takes rights away.
+/// Before its first write, a leader raises the state to `usual_level`, unless a member has an older peer version. The
+/// two levels above it are switches, which only the write that needs one may set: kv::keyspace_level takes rights away,
+/// and kv::standby_level adds a section to snapshots with which 0.8.0 cannot begin a HotStuff cluster.
 class write_path final : public request_queue {
  public:
+  static constexpr std::uint16_t usual_level = kv::link_level;
+
   write_path(const turn_context& turn, const raft_ordering_options& options, const raft_resources& outside,
              raft::core& core, const raft::soft_state& soft, peer_map& peers, state_machine& machine,
              command_log& commands_log, time_stamps& stamps);
@@ -89,7 +93,7 @@ class write_path final : public request_queue {
   [[nodiscard]] write_request* next();
   // These deal with the write that next() gave.
   [[nodiscard]] bool has_older_member() const;
-  void raise_level(std::uint16_t level, term& done_in);
+  void raise_level(std::uint16_t level);
   [[nodiscard]] bool has_its_level(write_request& r);
   [[nodiscard]] bool copies_fit(write_request& r);
   [[nodiscard]] write_request remove(write_request& r, std::size_t further_cost = 0);
@@ -124,8 +128,7 @@ class write_path final : public request_queue {
   const apply_queues& stores_;
   pending_table& pending_; ///< gets the proposed requests
   time_stamps& stamps_;
-  term raised_in_;           ///< the last term in which this leader saw to kv::level_max
-  term keyspaces_raised_in_; ///< likewise for kv::keyspace_level
+  std::array<term, kv::level_max + 1> raised_in_{}; ///< the last term in which this leader saw to each level
   forward_replies replies_;
   forwarder forwards_;
   keyspace_queue<write_request> waiting_; ///< for their turn, or for a leader

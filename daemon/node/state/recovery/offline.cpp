@@ -369,7 +369,7 @@ result<void> check_all_groups(storage::file_system& files, const std::string& pa
 
 result<std::unique_ptr<kv::store>> read_backup(storage::file_system& files, const std::string& path,
                                                const storage::snapshot_progress& progress) {
-  auto built = build(files, path, {.as_of = {}, .without_sessions = true}, progress);
+  auto built = build(files, path, {.as_of = {}, .without_sessions = true, .without_standby = true}, progress);
   if (!built) return built.error();
   return std::move(built->state.store);
 }

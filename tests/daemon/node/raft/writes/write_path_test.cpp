@@ -167,7 +167,7 @@ TEST_CASE("write path: a turn is due when an expected batch has not come") {
   CHECK(r.writes.due() == coro::time_point::max());
 }
 
-TEST_CASE("write path: a leader raises the level unasked, and that of keyspaces only for a keyspace") {
+TEST_CASE("write path: a leader raises the level unasked, and those of keyspaces and standbys only for such a write") {
   write_rig r;
   r.lead();
   const auto commit_raise = [&] {
@@ -180,17 +180,18 @@ TEST_CASE("write path: a leader raises the level unasked, and that of keyspaces 
     r.settle();
   };
   commit_raise();
-  CHECK(kv::has_level(r.state.store(), kv::level_max));
   CHECK(kv::has_level(r.state.store(), kv::link_level));
-  CHECK_FALSE(kv::has_level(r.state.store(), kv::keyspace_level));
 
-  r.writes.add({.to = {.sink = &r.client, .id = 1},
-                .deadline = r.time.now() + 1s,
-                .command = kv::encode_command(r.arena, kv::put{.key = "catalog"}),
-                .level = kv::keyspace_level});
-  commit_raise();
-  CHECK(kv::has_level(r.state.store(), kv::keyspace_level));
-  CHECK(r.turn() == 1);
+  for (const std::uint16_t level : {kv::standby_level, kv::keyspace_level}) {
+    CHECK_FALSE(kv::has_level(r.state.store(), level));
+    r.writes.add({.to = {.sink = &r.client, .id = level},
+                  .deadline = r.time.now() + 1s,
+                  .command = kv::encode_command(r.arena, kv::put{.key = "first"}),
+                  .level = level});
+    commit_raise();
+    CHECK(kv::has_level(r.state.store(), level));
+    CHECK(r.turn() == 1);
+  }
 }
 
 TEST_CASE("write path: a member with an older peer version holds the level back") {
