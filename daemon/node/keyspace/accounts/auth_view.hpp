@@ -14,7 +14,8 @@ class auth_view {
   /// `known`: the store says what the cluster's state said at some time. A witness's store never does.
   void show(const kv::store& s, bool known, bool may_have_users) {
     known_.store(known, std::memory_order_relaxed);
-    knows_users_.store(may_have_users || s.level() >= kv::auth_level, std::memory_order_relaxed);
+    const bool had_accounts = s.accounts().enabled() || s.accounts().revision() > 1;
+    knows_users_.store(may_have_users || had_accounts || s.level() >= kv::keyspace_level, std::memory_order_relaxed);
     needs_users_.store(s.accounts().enabled(), std::memory_order_relaxed);
     is_lenient_.store(known && s.is_lenient(), std::memory_order_relaxed);
     revision_.store(known ? s.accounts().revision() : UINT64_MAX, std::memory_order_relaxed);
@@ -26,7 +27,7 @@ class auth_view {
   [[nodiscard]] bool is_blind() const { return is_blind_.load(std::memory_order_relaxed); }
   /// Whether this member knows the users. If not, needs_users() may be false although authentication is on.
   [[nodiscard]] bool known() const { return known_.load(std::memory_order_relaxed); }
-  /// Whether commands must name their callers.
+  /// Whether commands must name their callers: from the first change of accounts on, and with keyspaces.
   [[nodiscard]] bool knows_users() const { return knows_users_.load(std::memory_order_relaxed); }
   /// Whether requests need a user, as far as this member has applied the log.
   [[nodiscard]] bool needs_users() const { return needs_users_.load(std::memory_order_relaxed); }
