@@ -426,16 +426,15 @@ TEST_CASE("a stalled peer causes a pause, and the queue stops growing") {
   stalled.say_hello(greeting_of(2, 1));
   REQUIRE(stalled.hear_hello().has_value());
   REQUIRE(a.seen.saw("up n2"));
-  const std::size_t each = std::size_t{64} * 1024;
+  const std::size_t each = line_pace::least_bytes * 3 / 4; // a larger frame may arrive in pieces
   std::uint64_t sent = 0;
-  while (a.wire->writable(n2) && sent < 10000) {
+  while (a.wire->writable(n2) && sent < 100000) {
     ++sent;
     on(w.loop, [&] { a.wire->send(n2, append_numbered(sent, each)); });
   }
   REQUIRE(a.seen.saw("full n2"));
-  CHECK(sent < 10000);
-  CHECK(on(w.loop, [&] { return a.wire->counters()[0].queued_bytes; }) < (std::size_t{1024} + 2 * 64) * 1024);
-  frame_reader reader(peer_frame_max);
+  CHECK(sent < 100000);
+  CHECK(on(w.loop, [&] { return a.wire->counters()[0].queued_bytes; }) < std::size_t{1024} * 1024 + 2 * each);
   for (std::uint64_t number = 1; number <= sent; ++number) {
     const std::vector<std::byte> frame = stalled.hear();
     REQUIRE(frame.size() > each);

@@ -23,6 +23,11 @@ TEST_CASE("a node measures each stage of its requests") {
       REQUIRE(served(rig.call(kv::command(kv::put{.key = "a", .value = "1"}))));
       REQUIRE(served(rig.call(client::range_read{.request = {.key = "a"}, .serializable = false})));
     }
+    const auto has_met_a_timer = [&] {
+      const auto now = rig.call(client::metrics_request{});
+      return std::ranges::any_of(std::get<client::metrics_reply>(now->reply.body).distributions,
+                                 [](const auto& d) { return d.name == "loop.lag" && d.values.count() > 0; });
+    };
     const auto answer = rig.call(client::metrics_request{});
     REQUIRE(served(answer));
     const auto& m = std::get<client::metrics_reply>(answer->reply.body);
@@ -41,7 +46,6 @@ TEST_CASE("a node measures each stage of its requests") {
     CHECK(count("client.receive") == 2 * n);
     CHECK(count("client.reply") == 2 * n);
     CHECK(count("log.sync") > 0);
-    CHECK(count("loop.lag") > 0);
     CHECK(count("mailbox.wait") > 0);
     CHECK(std::count_if(m.distributions.begin(), m.distributions.end(),
                         [](const auto& d) { return d.name == "loop.lag"; }) == std::ptrdiff_t(loops));
@@ -49,6 +53,7 @@ TEST_CASE("a node measures each stage of its requests") {
                                        [](const auto& r) { return r.name == "process.resident_bytes"; });
     REQUIRE(resident != m.readings.end());
     CHECK(resident->value > 1'000'000);
+    CHECK(comes_true(has_met_a_timer)); // last, because a call ends the views of the answer before it
   }
 }
 
