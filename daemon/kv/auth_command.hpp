@@ -1,7 +1,7 @@
 #pragma once
 
-#include "consensus/types/out_of_line.hpp"
 #include "consensus/types/ids.hpp"
+#include "consensus/types/out_of_line.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -88,13 +88,13 @@ struct note_tokens {
   std::vector<std::string_view> tokens; ///< digests
 };
 
-using auth_variant = std::variant<enable_auth, disable_auth, add_user, delete_user, set_password, grant_role, revoke_role, add_role,
-               delete_role, grant_permission, revoke_permission, log_in, note_tokens>;
+using auth_variant =
+    std::variant<enable_auth, disable_auth, add_user, delete_user, set_password, grant_role, revoke_role, add_role,
+                 delete_role, grant_permission, revoke_permission, log_in, note_tokens>;
 
 /// A change of the users, roles, permissions or tokens.
 struct auth_command {
-  out_of_line<auth_variant>
-      what;
+  out_of_line<auth_variant> what;
 };
 
 /// A read of the users and roles. It never enters the log.

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "consensus/types/out_of_line.hpp"
 #include "consensus/types/copy_prefix.hpp"
 #include "consensus/types/ids.hpp"
+#include "consensus/types/out_of_line.hpp"
 #include "daemon/kv/auth_command.hpp"
 #include "daemon/kv/standby_command.hpp"
 #include "daemon/kv/timelines.hpp"
@@ -259,8 +259,8 @@ struct lease_question {
 };
 
 using command_variant = std::variant<put, delete_range, txn, compact, configure, open_session, close_session, pass_time,
-                             raise_level, grant_lease, revoke_lease, expire_lease, checkpoint_leases, lease_question,
-                             auth_command, auth_question, standby_step, standby_question>;
+                                     raise_level, grant_lease, revoke_lease, expire_lease, checkpoint_leases,
+                                     lease_question, auth_command, auth_question, standby_step, standby_question>;
 /// Everything that is replicated, and the questions, which only travel like commands.
 using command = out_of_line<command_variant>;
 /// Whether only a member may propose the command, never a client.

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "consensus/types/out_of_line.hpp"
 #include "consensus/types/ids.hpp"
+#include "consensus/types/out_of_line.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/revision_times.hpp"
 #include "daemon/kv/value_view.hpp"
@@ -228,14 +228,14 @@ struct auth_answer {
   std::vector<permission> permissions; ///< sorted by key
 };
 
-using reply_variant = std::variant<put_reply, delete_range_reply, txn_reply, compact_reply, configure_reply, open_session_reply, done_reply,
-               grant_lease_reply, lease_answer, log_in_reply, auth_answer, standby_answer>;
+using reply_variant =
+    std::variant<put_reply, delete_range_reply, txn_reply, compact_reply, configure_reply, open_session_reply,
+                 done_reply, grant_lease_reply, lease_answer, log_in_reply, auth_answer, standby_answer>;
 
 /// The result of a command. The body's type depends on the command's.
 struct reply {
   quorumd::revision revision; ///< the store's revision after the command
-  out_of_line<reply_variant>
-      body;
+  out_of_line<reply_variant> body;
 };
 
 } // namespace quorumd::kv

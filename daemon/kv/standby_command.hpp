@@ -1,7 +1,7 @@
 #pragma once
 
-#include "consensus/types/out_of_line.hpp"
 #include "consensus/types/ids.hpp"
+#include "consensus/types/out_of_line.hpp"
 #include "daemon/kv/auth_command.hpp"
 
 #include <cstddef>
@@ -130,13 +130,13 @@ struct request {
 
 } // namespace steps
 
-using step_variant = std::variant<steps::note, steps::begin_copy, steps::copy_keys, steps::replay, steps::stage, steps::commit,
-               steps::compact, steps::set_leases, steps::set_accounts, steps::fence, steps::open, steps::request>;
+using step_variant =
+    std::variant<steps::note, steps::begin_copy, steps::copy_keys, steps::replay, steps::stage, steps::commit,
+                 steps::compact, steps::set_leases, steps::set_accounts, steps::fence, steps::open, steps::request>;
 
 /// A change of a standby. It takes effect wholly or not at all.
 struct standby_step {
-  out_of_line<step_variant>
-      what;
+  out_of_line<step_variant> what;
   /// It applies only at this standby_head::sequence. So it takes effect once, even if it is repeated or two replicators
   /// run.
   std::optional<std::uint64_t> after{};
