@@ -12,6 +12,7 @@
 #include <ctime>
 #include <dirent.h>
 #include <format>
+#include <fstream>
 #include <map>
 #include <set>
 #include <sys/resource.h>
@@ -369,15 +370,10 @@ process_use use_of_process() {
   if (::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &spent) == 0)
     used.cpu_nanoseconds =
         static_cast<std::uint64_t>(spent.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(spent.tv_nsec);
-  if (std::FILE* statm = std::fopen("/proc/self/statm", "re")) {
-    unsigned long long total = 0;
-    unsigned long long resident = 0;
-    if (std::fscanf(statm, "%llu %llu", &total, &resident) == 2) {
-      const auto page = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-      used.resident_bytes = resident * page;
-      used.virtual_bytes = total * page;
-    }
-    std::fclose(statm);
+  if (std::uint64_t total = 0, resident = 0; std::ifstream("/proc/self/statm") >> total >> resident) {
+    const auto page = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    used.resident_bytes = resident * page;
+    used.virtual_bytes = total * page;
   }
   used.open_files = open_files();
   rlimit files{};
