@@ -6,6 +6,7 @@ import glob
 import itertools
 import json
 import os
+import pathlib
 import random
 import shutil
 import signal
@@ -338,6 +339,20 @@ class Following(StandbyTest):
         self.refuses(standby(target, "run", "--from", source.urls()), 2, "Revisions never go back")
         self.refuses(standby(target, "run", "--from", target.urls()), 2, "is the standby itself")
         self.assertEqual(target.client().write(put(b"own")), 4)
+
+    def test_the_administrator_is_known_although_there_are_no_accounts(self):
+        source = self.cluster(ETCD, 1).start()
+        target = self.enterContext(contextlib.closing(Cluster("standby", 1, ("audit.file={node}.audit",), next(OFFSETS))))
+        target.urls = target.endpoints
+        admin = ("--socket", target.file("n1.sock"))
+        self.following(source, target)
+        revision = source.client().write(put(b"a"))
+        reaches(target, revision)
+        quorumd(*admin, "compact", revision)
+        quorumd(*admin, "role", "add", "first")
+        audit = pathlib.Path(target.file("n1.audit"))
+        event = eventually(lambda: [line for line in audit.read_text().splitlines() if "first" in line])[0]
+        self.assertEqual(json.loads(event)["user"], f"uid {os.getuid()}")
 
     def test_a_backup_keeps_the_standby(self):
         source, target = self.pair()

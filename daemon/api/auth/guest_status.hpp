@@ -20,11 +20,7 @@ class guest_status {
       , has_role_(trusted) {}
 
   // --- from either loop ---
-  /// A witness and a member that joins do not know the users, so all their clients are guests.
-  [[nodiscard]] bool is_guest() const {
-    return !has_role_.load(std::memory_order_relaxed) &&
-           (auth_.needs_users() || (!auth_.known() && auth_.knows_users()));
-  }
+  [[nodiscard]] bool is_guest() const { return !has_role_.load(std::memory_order_relaxed) && auth_.has_guests(); }
   [[nodiscard]] bool is_examined() const { return examining_.load(); }
 
   // --- on the connection's loop ---
