@@ -594,8 +594,10 @@ class Charters(Case):
         self.addCleanup(standby.close)
         source.cli(0, "put", "m2/a", "1")
         spawn([QUORUMD, "--endpoint", standby.client(0), "standby", "run", "--from", source.client(0)])
-        plain, promoted = (folder() / name for name in ("plain.snap", "promoted.snap"))
+        plain, following, promoted = (folder() / name for name in ("plain.snap", "following.snap", "promoted.snap"))
         source.cli(0, "snapshot", "save", plain)
+        eventually(lambda: "possible" in standby.cli(0, "standby", "status", check=False).stdout)
+        standby.cli(0, "snapshot", "save", following)
         eventually(lambda: standby.cli(0, "standby", "promote", "--yes", check=False).returncode == 0)
         standby.cli(0, "snapshot", "save", promoted)
         for backup in (plain, promoted):
@@ -609,6 +611,10 @@ class Charters(Case):
                 c.members[3].put("m4/a", "2")
                 self.agree(c.members)
                 self.assertEqual(c.members[0].keys(), "m2/a\t1\nm4/a\t2\n")
+        members = [word for m in c.members for word in ("--member", m.lines)]
+        refused = run([QUORUMD, "charter", "new", "registry", *members, "--backup", following], check=False)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertRegex(refused.stderr, "following.snap: .*this is the backup of a standby")
 
     def test_a_backup_leaves_no_copy_on_the_member(self):
         m = self.started().members[0]

@@ -63,6 +63,8 @@ int make_charter(const invocation& in) {
     storage::posix_files files;
     const auto input = open_snapshot_input(files, in.text("backup"), in);
     if (!input) return complain(input.error());
+    if (const auto usable = node::check_not_standby(**input, (*input)->path()); !usable)
+      return complain(usable.error());
     if (node::knows_keyspaces(**input, (*input)->path()))
       remark("a HotStuff cluster takes only the keyspace 'default' of this backup");
     const auto sum = node::digest_of_file(**input, (*input)->path());

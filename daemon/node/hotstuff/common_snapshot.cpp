@@ -118,9 +118,7 @@ storage::result<kept_snapshot> write_common(const snapshot_place& place, const h
     source.next(block, ledger_piece_bytes);
     if (block.bytes().empty()) continue;
     if (!sum.add(block.bytes())) // no later start could read the file
-      return storage::error(storage::error_code::foreign, place.directory,
-                            "a HotStuff cluster cannot begin with this backup. If it is a standby's, promote the "
-                            "standby, and take another");
+      return storage::error(storage::error_code::foreign, place.directory, "no HotStuff member can have this state");
     if (auto written = (*writer)->append(block.bytes()); !written) return written.error();
   }
   const auto file = (*writer)->finish();

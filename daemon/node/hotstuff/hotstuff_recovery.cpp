@@ -170,6 +170,7 @@ storage::result<void> hotstuff_recovery::begin_cluster(const storage::recovery_p
     if (!sum) return sum.error();
     if (*sum != first->backup)
       return storage::error(error_code::foreign, charter_.backup, "this is not the backup that the charter names");
+    if (auto usable = check_not_standby(input, charter_.backup); !usable) return usable;
     auto store = read_backup(input, charter_.backup, progress);
     if (!store) return store.error();
     out_.state.store = std::move(*store);

@@ -160,6 +160,10 @@ bool put_values(hotstuff::byte_writer& to, const kv::snapshot_section_view& sect
     const auto items = kv::decode_snapshot_accounts(section.body);
     return items && std::ranges::all_of(*items, [&](const kv::account_item& i) { return values.add(i.what); });
   }
+  case kv::snapshot_section::standby: { // the backup of a promoted standby brings it. No command depends on it
+    const auto standby = kv::decode_snapshot_standby(section.body);
+    return standby && standby->head.phase == kv::standby_phase::none && standby->staged.empty();
+  }
   default:
     return false;
   }

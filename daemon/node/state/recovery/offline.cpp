@@ -355,6 +355,14 @@ bool knows_keyspaces(storage::file_system& files, const std::string& path) {
   return parts && head.read_on(*parts->front(), 1) && head.level() >= kv::keyspace_level;
 }
 
+result<void> check_not_standby(storage::file_system& files, const std::string& path) {
+  const auto parts = storage::open_backup(files, path);
+  state_builder head;
+  if (!parts || !head.read_on(*parts->front(), 1) || !head.is_standby()) return {};
+  return error(error_code::foreign, path,
+               "this is the backup of a standby, which takes no writes. Promote the standby, and take another backup");
+}
+
 result<void> check_all_groups(storage::file_system& files, const std::string& path) {
   const auto parts = storage::open_backup(files, path);
   if (!parts) return parts.error();
@@ -369,7 +377,7 @@ result<void> check_all_groups(storage::file_system& files, const std::string& pa
 
 result<std::unique_ptr<kv::store>> read_backup(storage::file_system& files, const std::string& path,
                                                const storage::snapshot_progress& progress) {
-  auto built = build(files, path, {.as_of = {}, .without_sessions = true, .without_standby = true}, progress);
+  auto built = build(files, path, {.as_of = {}, .without_sessions = true}, progress);
   if (!built) return built.error();
   return std::move(built->state.store);
 }

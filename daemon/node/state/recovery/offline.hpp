@@ -83,6 +83,8 @@ struct snapshot_contents {
 
 /// Whether a snapshot in quorumd's format is of a cluster that has had keyspaces. Reads little of it.
 [[nodiscard]] bool knows_keyspaces(storage::file_system& files, const std::string& path);
+/// Refuses a snapshot in quorumd's format whose keyspace `default` is a standby. Reads little of it.
+[[nodiscard]] storage::result<void> check_not_standby(storage::file_system& files, const std::string& path);
 /// Whether a backup in quorumd's format has every group of its cluster. Reads little of it.
 [[nodiscard]] storage::result<void> check_all_groups(storage::file_system& files, const std::string& path);
 

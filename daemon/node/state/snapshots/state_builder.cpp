@@ -113,6 +113,7 @@ storage::result<void> state_builder::take(const kv::snapshot_section_view& secti
   case kv::snapshot_section::standby: {
     auto standby = kv::decode_snapshot_standby(section.body);
     if (!standby) return damaged(path_, standby.error().what());
+    if (state_.tenants.empty() && standby->head.phase != kv::standby_phase::none) is_standby_ = true;
     const auto added = store_->add(std::move(standby->head), standby->staged);
     return added ? storage::result<void>() : damaged(path_, added.error().message());
   }

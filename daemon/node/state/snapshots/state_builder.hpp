@@ -41,6 +41,8 @@ class state_builder {
   [[nodiscard]] const membership& members() const { return state_.members; }
   /// The feature level, which stands in the first block too.
   [[nodiscard]] std::uint16_t level() const { return level_; }
+  /// Whether `default` is a standby. That stands in the first block too.
+  [[nodiscard]] bool is_standby() const { return is_standby_; }
   /// After the last block: see kv::store_builder::finish_some().
   [[nodiscard]] bool finish_some(std::size_t count) { return store_ && store_->finish_some(count); }
   /// Returns the state. Call this once, after the last block.
@@ -62,6 +64,7 @@ class state_builder {
   std::optional<kv::store_builder> store_; ///< from the first section on
   bool has_members_ = false;
   std::uint16_t level_ = 0;
+  bool is_standby_ = false;
   std::vector<std::byte>* ledger_ = nullptr;
   applier::state state_;
 };
