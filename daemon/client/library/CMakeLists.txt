@@ -17,6 +17,10 @@ target_include_directories(quorumd_shared INTERFACE
   $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_link_options(quorumd_shared PRIVATE
   -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exported.map -Wl,--gc-sections -Wl,--as-needed)
+# std::format needs a later C++ runtime than Debian 12 has. So the library has its own, which the version script hides.
+# libgcc.a has the arithmetic, and no unwinder: the process must have only one.
+target_link_options(quorumd_shared PRIVATE -static-libstdc++)
+target_link_libraries(quorumd_shared PRIVATE -l:libstdc++.a gcc)
 set_target_properties(quorumd_shared PROPERTIES OUTPUT_NAME quorumd EXPORT_NAME client SOVERSION 1 DEFINE_SYMBOL "")
 
 set(config_folder ${CMAKE_INSTALL_LIBDIR}/cmake/quorumd)
