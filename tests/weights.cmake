@@ -11,47 +11,48 @@
 # earlier. ./dev gate records the durations in build/gate/tests.tsv.
 set(table
   # file                       need   seconds
-  clients/archive              disk   300
-  clients/archive_rollback     waits  200
-  clients/archive_s3           busy   100
-  clients/archive_s3_mocks     waits  200
-  clients/as_etcd              waits  200
-  clients/backups              busy   200
-  clients/busy_clients         busy   100
+  clients/archive              disk   290
+  clients/archive_rollback     waits  260
+  clients/archive_s3           busy   50
+  clients/archive_s3_mocks     waits  130
+  clients/auto_join            waits  140
+  clients/backups              busy   90
+  clients/busy_clients         busy   40
+  clients/conditions           waits  200
   clients/console              cpu    100
-  clients/differential         cpu    100
-  clients/etcd_snapshot        busy   100
-  clients/go_clientv3          cpu    100
-  clients/groups               busy   200
-  clients/helm                 cpu    1200
-  clients/host                 disk   100
-  clients/hotstuff             busy   300
-  clients/hotstuff_ledger      busy   100
-  clients/hotstuff_uplinks     cpu    200
-  clients/keyspaces            busy   100
-  clients/large_answers        busy   100
-  clients/leadership           waits  300
-  clients/library_fetched      alone  200
-  clients/library_package      cpu    100
-  clients/memory_limit         disk   200
-  clients/mirror               busy   200
-  clients/mirror_random        busy   200
-  clients/mirror_switch        waits  300
-  clients/mirror_unfinished    busy   200
-  clients/packing              disk   200
-  clients/patroni              busy   100
-  clients/patroni_keyspaces    busy   200
-  clients/paused_calls         busy   100
+  clients/differential         cpu    70
+  clients/etcd_snapshot        busy   30
+  clients/go_clientv3          cpu    80
+  clients/groups               busy   160
+  clients/helm                 cpu    840
+  clients/host                 disk   90
+  clients/hotstuff             busy   520
+  clients/hotstuff_ledger      busy   20
+  clients/hotstuff_uplinks     cpu    140
+  clients/jwks                 waits  120
+  clients/keyspaces            busy   40
+  clients/large_answers        busy   10
+  clients/leadership           waits  350
+  clients/library_fetched      alone  150
+  clients/library_package      cpu    40
+  clients/memory_limit         disk   230
+  clients/mirror               busy   90
+  clients/mirror_random        busy   120
+  clients/mirror_switch        waits  600
+  clients/mirror_unfinished    busy   350
+  clients/packing              disk   80
+  clients/patroni              busy   40
+  clients/patroni_keyspaces    busy   180
+  clients/paused_calls         busy   30
   clients/peak_memory          disk   100
-  clients/recipes              cpu    200
-  clients/runbooks             waits  300
-  clients/sites_line           waits  400
-  clients/situations           waits  300
-  clients/standby              busy   600
-  clients/standby_kubernetes   cpu    200
-  clients/starts               waits  200
+  clients/recipes              cpu    190
+  clients/sites_limits         waits  110
+  clients/sites_line           waits  240
+  clients/situations           waits  200
+  clients/standby              busy   940
+  clients/standby_kubernetes   cpu    30
   clients/system_calls         cpu    10
-  clients/takeover             waits  400
+  clients/takeover             waits  580
   cluster/answers              busy   10
   cluster/chaos                busy   60
   cluster/disk                 disk   20
