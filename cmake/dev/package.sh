@@ -6,16 +6,21 @@ commit() { git describe --always '--exclude=*' --abbrev=12 --dirty=-modified 2>/
 # shellcheck disable=SC2120 # the dispatcher passes the arguments
 cmd_package() {
   [[ $* =~ ^(--check)?$ ]] || die "package $*: expected nothing or --check"
+  make_packages tuned build/package "$@"
+}
+
+# make_packages TYPE FOLDER [--check]
+make_packages() {
   [ "$system" = debian-12 ] || die "packages are built on Debian 12, so that they run there and on later systems"
   cmd_setup
   install_packages file # for CPack
   # An upgraded library can look older than the program. The SBOM names what is installed, so the program must contain that.
-  rm -f build/tuned/quorumd
-  build_type tuned quorumd quorumd_system_openssl quorumd_pages quorumd_shared
-  [ $# -eq 0 ] || packaging/package_test build/tuned .
-  rm -rf build/package
-  packaging/make_packages build/tuned build/package || die "the packages could not be made"
-  say "$(printf '%s\n' build/package/*)"
+  rm -f "build/$1/quorumd"
+  build_type "$1" quorumd quorumd_system_openssl quorumd_pages quorumd_shared
+  [ $# -eq 2 ] || packaging/package_test "build/$1" .
+  rm -rf "$2"
+  packaging/make_packages "build/$1" "$2" || die "the packages could not be made"
+  say "$(printf '%s\n' "$2"/*)"
 }
 
 cmd_image() {
@@ -39,13 +44,13 @@ cmd_chart() {
   (cd build/chart && sha256sum -- *.tgz >SHA256SUMS)
 }
 
-# cmd_bare 12|13: tries the packages of ./dev package. The tests with systemd know only Debian 12.
+# cmd_bare 12|13 [FOLDER]: tries the packages of ./dev package. The tests with systemd know only Debian 12.
 cmd_bare() {
-  local deb archive
+  local folder=${2:-build/package} deb archive
   [[ ${1:-} =~ ^1[23]$ ]] || die "bare ${1:-}: expected 12 or 13"
-  deb=build/package/quorumd_$(version)_$(dpkg --print-architecture).deb
-  archive=build/package/quorumd-$(version)-linux-$(uname -m).tar.gz
-  grep -qsF "\"$(commit)\"" "$deb.cdx.json" || die "build/package has no packages of commit $(commit): run ./dev package"
+  deb=$folder/quorumd_$(version)_$(dpkg --print-architecture).deb
+  archive=$folder/quorumd-$(version)-linux-$(uname -m).tar.gz
+  grep -qsF "\"$(commit)\"" "$deb.cdx.json" || die "$folder has no packages of commit $(commit): run ./dev package"
   install_packages debootstrap
   packaging/bare_test "$deb" "$1"
   packaging/archive_test "$archive" "$1"

@@ -65,13 +65,13 @@ state_of() {
 meanwhile() {
   set -m # gives it a process group
   (chrt --idle -p 0 $BASHPID; "$1") >/dev/null 2>&1 &
-  builder=$!
+  background=$!
   set +m
-  trap 'kill -- -$builder 2>/dev/null || true' EXIT
+  trap 'kill -- -$background 2>/dev/null || true' EXIT
 }
-await_builds() {
-  stage "Waiting for the builds"
-  wait $builder
+await_background() {
+  stage "Waiting for the steps in the background"
+  wait $background
   trap - EXIT
 }
 
@@ -82,12 +82,11 @@ gate_setup() {
   setup_linters
   install_packages file debootstrap systemd-container
 }
-first_builds() {
+further_builds() {
   step build-units build_type release all
   step build-old build_old
-  step build-recording build_type recording "${recorders[@]}"
 }
-last_builds() { step build-tuned build_type tuned quorumd_system_openssl quorumd_shared; }
+gate_seeds() { step seeds cmd_seeds $((first_seed - 200)) $((first_seed - 1)); }
 
 # shellcheck disable=SC2120 # the dispatcher passes the arguments
 cmd_gate() {
@@ -97,18 +96,17 @@ cmd_gate() {
   has_failed || step lint cmd_lint
   has_failed || step build build_type release quorumd test_cluster client_tests quorumd_pages quorumd_shared
   if ! has_failed; then
-    meanwhile first_builds
+    meanwhile further_builds
     step clusters run_clusters -L '^cluster$' -E '^bench/'
-    await_builds
-    step profile build_type tuned build.ninja
-    meanwhile last_builds
+    await_background
     step upgrade cmd_upgrade
     step units run_units
     step soak cmd_soak --seed $((first_seed / 100)) --minutes 6
-    step seeds cmd_seeds $((first_seed - 200)) $((first_seed - 1))
-    await_builds
-    step package cmd_package --check
-    step debian-12 cmd_bare 12
+    # The tuned build takes two more builds of the program, so a search checks its packages.
+    step package make_packages release "$logs/package" --check
+    meanwhile gate_seeds
+    step debian-12 cmd_bare 12 "$logs/package"
+    await_background
   fi
   end_check gate 120
 }
@@ -130,7 +128,7 @@ cmd_seeds() {
 # ---- The searches. Each ends within an hour from nothing on two CPUs. If one takes longer, give it more pieces.
 
 searches=(asan-units asan-sim tsan mutants-units mutants-sim fuzz-{1..2} seeds-{1..5} sweep long-sim long-units benchmarks
-  soak-{1..3} tidy-{1..4} debian-13)
+  soak-{1..3} tidy-{1..4} tuned-package)
 
 # piece_of NAME: reads lines, and prints that piece's share of them.
 piece_of() {
@@ -171,7 +169,7 @@ run_search() {
       item=$(tidy_sources | piece_of "$1")
       mapfile -t items <<<"$item"
       cmd_tidy "${items[@]}" ;;
-    debian-13) cmd_package; cmd_bare 13 ;;
+    tuned-package) cmd_package --check; cmd_bare 12; cmd_bare 13 ;;
   esac
 }
 
