@@ -565,6 +565,7 @@ class server final : private node::process_reports {
 } // namespace
 
 int serve(const config::settings& configured, const reread& again, const serve_options& how) {
+  profile::refuse_huge_pages();
   telemetry::set_up_log(configured.log, how.as_etcd);
   telemetry::info("starting", "quorumd {version} (commit {commit}) starting", version::number(), version::commit());
   for (const std::string& warning : config::warnings(configured))

@@ -6,6 +6,8 @@
 #include <gperftools/malloc_extension.h>
 #endif
 
+#include <sys/prctl.h>
+
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -52,6 +54,10 @@ bool give_back_some(memory_reserve&) {
 #endif
 
 } // namespace
+
+void refuse_huge_pages() {
+  ::prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
+}
 
 node::heap_gauge* allocator_gauge() {
 #if QUORUMD_GPERFTOOLS
