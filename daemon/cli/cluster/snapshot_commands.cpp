@@ -68,7 +68,8 @@ int run_restore(const invocation& in) {
                                 .self = std::move(options.self),
                                 .state = {.as_of = revision(in.count("revision")), .raise = in.count("bump-revision")},
                                 .compact = in.has("mark-compacted"),
-                                .may_lose_tls = !daemon::uses_tls(settings->tls) && !in.has("without-tls")};
+                                .may_lose_tls = !daemon::uses_tls(settings->tls) && !in.has("without-tls"),
+                                .memory_bytes = settings->runtime.memory_limit()};
   storage::posix_files files(storage::posix_files::owner::directory);
   const auto input = open_snapshot_input(files, in.argument(1), in);
   if (!input) return complain(input.error());

@@ -4,6 +4,7 @@
 #include "consensus/raft/quorum.hpp"
 #include "consensus/storage/backup_file.hpp"
 #include "consensus/storage/wal_recovery.hpp"
+#include "consensus/types/capacity.hpp"
 #include "daemon/etcd_files/bolt_reader.hpp"
 #include "daemon/kv/record.hpp"
 #include "daemon/node/state/recovery/repair_sources.hpp"
@@ -152,6 +153,7 @@ void add_keyspaces(saved_keyspaces& sum, const applier::state& s) {
     ++sum.count;
     sum.keys += t.store->keys();
     sum.bytes += t.store->bytes();
+    sum.memory_bytes += kv::memory_bytes_of(*t.store);
     sum.hash += t.store->content_hash();
   }
 }
@@ -274,6 +276,15 @@ storage::snapshot_info begin_with(applier::state& s, const restore_plan& plan, s
     s.tenants.clear();
   }
   return info;
+}
+
+/// Refuses data that would fill the member's heap. A container would kill that member at every start.
+result<void> check_memory(const std::string& path, std::uint64_t bytes, std::uint64_t limit_bytes) {
+  if (limit_bytes == 0 || bytes <= heap_bytes_max_of(limit_bytes)) return {};
+  return error(error_code::no_space, path,
+               std::format("its data takes {} MiB of memory, but the member's limit of {} MiB is for {} MiB. Raise "
+                           "runtime.memory_bytes, or the container's limit",
+                           bytes >> 20, limit_bytes >> 20, capacity_of(limit_bytes) >> 20));
 }
 
 /// Assigns the group's snapshots to the cluster.
@@ -427,6 +438,9 @@ result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::en
   if (groups.count != 0) groups.first_voters = roster_of(plan.self.members).members.voters;
   storage::snapshot_info info = begin_with(*state, plan, whole->info, groups);
   info.cluster = number_of(*whole, plan);
+  const std::uint64_t tenants_bytes = state->tenants.empty() ? 0 : whole->keyspaces.memory_bytes; // not on a witness
+  if (auto fits = check_memory(path, kv::memory_bytes_of(*state->store) + tenants_bytes, plan.memory_bytes); !fits)
+    return fits.error();
   const auto write = [&](storage::snapshot_info at, applier::state& s) -> result<void> {
     at.cluster = info.cluster;
     auto written = write_state(files, storage::join(plan.data_dir, "snapshots"), at, s, progress);

@@ -59,6 +59,7 @@ struct saved_keyspaces {
   std::uint64_t bytes = 0;
   std::uint64_t hash = 0;
   std::uint64_t ends = 0; ///< a hash of the last entries of the further groups
+  std::uint64_t memory_bytes = 0;
 };
 
 /// The content of a backup. The figures are those of `default`.
@@ -107,8 +108,9 @@ struct restore_plan {
   std::string data_dir;      ///< missing or empty
   wire::local_identity self; ///< with the members of the new cluster; its cluster number is not used
   kv::restoration state;
-  bool compact = false;      ///< drop the history, and tell watchers of earlier revisions so
-  bool may_lose_tls = false; ///< create tls_expected_file if the backup's writer used TLS
+  bool compact = false;           ///< drop the history, and tell watchers of earlier revisions so
+  bool may_lose_tls = false;      ///< create tls_expected_file if the backup's writer used TLS
+  std::uint64_t memory_bytes = 0; ///< the member's limit; 0: none
 };
 /// Creates a data directory from a snapshot. Each member of the new cluster does this with the same file and the same
 /// plan. The cluster's number is computed from both, so the members recognize each other, and refuse those of the old
