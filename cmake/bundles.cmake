@@ -3,7 +3,7 @@
 
 # The client library consists of these three.
 quorumd_bundle(base hot types coro raft hotstuff wire tls)
-quorumd_bundle(store hot kv kv_codec protocol ledger receipt client)
+quorumd_bundle(store hot slabs kv kv_codec protocol ledger receipt client)
 quorumd_bundle(library warm library)
 
 quorumd_bundle(storage hot storage uri http1 http2 config_hot phrases)

@@ -1,4 +1,5 @@
 # The targets of this folder.
+add_subdirectory(slabs)
 add_subdirectory(kv)
 add_subdirectory(kv/codec)
 add_subdirectory(protocol)

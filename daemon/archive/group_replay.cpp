@@ -35,12 +35,12 @@ void group_replay::drain(node::applier& state) {
   constexpr std::size_t slice = 1 << 20;
   while (!state.idle() && !state.stopped_at()) state.proceed(slice);
   if (state.stopped_at()) stopped_ = failure{failure::kind::version, state.stopped_at()->message()};
-  while (state.store().compact_step(slice)) {
-  }
+  state.free_memory();
 }
 
 void group_replay::change_catalog(entry e) {
-  if (tenants_.empty()) add({.id = kv::catalog_keyspace, .store = node::new_catalog_store({})});
+  if (tenants_.empty())
+    add({.id = kv::catalog_keyspace, .store = node::new_catalog_store(root_.store().the_options())});
   node::applier& list = *tenants_.at(kv::catalog_keyspace);
   const std::string name = node::catalog::subjects_of(e.payload()).keyspace;
   const auto before = node::catalog(&list.store()).find(name);
@@ -50,7 +50,7 @@ void group_replay::change_catalog(entry e) {
   if (before && after) {
     change(*before, after->record, e.index());
   } else if (after) {
-    add({.id = after->id, .store = node::new_tenant_store({}, after->record)});
+    add({.id = after->id, .store = node::new_tenant_store(root_.store().the_options(), after->record)});
   } else if (before) {
     queues_.remove(before->id);
     tenants_.erase(before->id);
@@ -62,7 +62,7 @@ void group_replay::change(const node::catalog::item& from, const client::keyspac
     if (what == node::store_change::quota)
       node::set_quota(state.store(), index + state.index_offset(), to.settings.quota_bytes);
     if (what != node::store_change::build) return true;
-    node::part_reader parts({}, to.settings.quota_bytes);
+    node::part_reader parts(state.store().the_options(), to.settings.quota_bytes);
     while (parts.read_on(state.store())) {
     }
     if (std::unique_ptr<kv::store> built = parts.finish()) {

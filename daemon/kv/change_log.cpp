@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <ranges>
 
 namespace quorumd::kv {
 
@@ -68,8 +69,7 @@ std::size_t change_log::reaching(std::uint64_t bytes) const {
 }
 
 std::uint64_t change_log::written_by(std::size_t i) const {
-  const record& r = of(i);
-  return r[r.up_to(at(i)) - 1].hash(r.key());
+  return made_by(i).hash(of(i).key());
 }
 
 std::uint64_t change_log::written_from(std::size_t i) const {
@@ -114,6 +114,15 @@ void change_log::pop_front() {
   if (++removed_ < run_changes && !empty()) return;
   runs_.pop_front();
   removed_ = 0;
+}
+
+/// The oldest revision may lack some of its changes, and a snapshot may repeat a place. So it searches for the place.
+void change_log::replace(const record& from, const version& made, record& to) {
+  if (empty() || made.mod < at(0)) return;
+  const auto changes = std::views::iota(first_from(made.mod), first_from(made.mod.next()));
+  for (const std::size_t i :
+       std::ranges::equal_range(changes, made.sub, {}, [this](std::size_t n) { return made_by(n).sub; }))
+    if (records_[i] == &from) records_[i] = &to;
 }
 
 } // namespace quorumd::kv

@@ -65,6 +65,8 @@ class change_log {
   /// Call it before the record loses the change's version.
   void pop_back();
   void pop_front();
+  /// The change that made this version of `from` is now one of `to`. The log need not have that change.
+  void replace(const record& from, const version& made, record& to);
 
  private:
   static constexpr std::size_t run_changes = 64;
@@ -83,6 +85,7 @@ class change_log {
     std::vector<gap> gaps;
   };
 
+  [[nodiscard]] const version& made_by(std::size_t i) const { return of(i)[of(i).up_to(at(i)) - 1]; }
   [[nodiscard]] superseded own(std::size_t i) const;
   [[nodiscard]] std::uint64_t written_by(std::size_t i) const;
   /// The first change after the run.

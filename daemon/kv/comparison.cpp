@@ -2,7 +2,7 @@
 
 #include "daemon/kv/store_walk.hpp"
 
-#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
 
 #include <array>
 
@@ -58,18 +58,18 @@ sliced<bool> comparison::changes(const store& s, const range_request& r, revisio
       if (of == nullptr || !page.offer(*of)) co_return true;
     }
   }
-  absl::btree_map<std::string_view, const record*> gathered;
+  absl::btree_set<std::string_view> gathered; // a record may move between two slices
   for (std::size_t n = 0; n != count; ++n) {
     if (!w.spend()) {
       co_await w.pause();
       first = s.changes_.first_from(r.min_mod_revision); // earlier ones may have been freed
     }
     const record& of = s.changes_.of(first + n);
-    if (of.key() >= r.key && below(of.key(), r.range_end)) gathered.emplace(of.key(), &of);
+    if (of.key() >= r.key && below(of.key(), r.range_end)) gathered.insert(of.key());
   }
-  for (const auto& [key, of] : gathered) {
+  for (const std::string_view key : gathered) {
     if (!w.spend()) co_await w.pause();
-    if (!page.offer(*of)) break;
+    if (!page.offer(*s.index_.find(key))) break;
   }
   co_return true;
 }

@@ -39,6 +39,12 @@ void copies::note_mark(const record& r, const key_tree& keys) {
   marks_.try_emplace(prefix, copy{&r});
 }
 
+void copies::replace(const record& to) {
+  if (!to.key().starts_with(mark_keys)) return;
+  const std::string_view prefix = to.key().substr(mark_keys.size());
+  if (const auto known = marks_.extract(prefix)) marks_.try_emplace(prefix, copy{&to, known.mapped().bytes});
+}
+
 std::uint64_t copies::bytes_of(std::string_view prefix) const {
   const auto found = marks_.find(prefix);
   if (found == marks_.end()) return 0;

@@ -38,6 +38,8 @@ class copies {
   void add(const record& r) {
     if (!marks_.empty()) count(r, true);
   }
+  /// The key has got this record in the place of another.
+  void replace(const record& to);
   [[nodiscard]] const marks& all() const { return marks_; }
   /// The size of a copy's keys without their history, as the quota counts them. The first call visits them. A new mark
   /// does not, because a faulty HotStuff member could make all others repeat that.

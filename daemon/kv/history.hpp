@@ -19,7 +19,7 @@ namespace quorumd::kv {
 
 /// The changes that a store knows, in order, numbered from 0: all from floor() to current(), and perhaps some earlier
 /// ones. Excludes the revision that a command is still making. Invalid, with all its views, after the store's next
-/// begin, proceed or compact_step.
+/// begin, proceed, compact_step or move_step.
 class history {
  public:
   explicit history(const store& s);

@@ -1,5 +1,7 @@
 #include "daemon/kv/key_index.hpp"
 
+#include "consensus/types/invariant.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -34,6 +36,15 @@ void key_index::erase(const record& r) {
   const std::size_t hash = hash_of(r.key());
   table& t = part_of(hash).records;
   t.erase(t.find(lookup{hash, r.key()}));
+  if (t.size() < t.capacity() / 4) t.rehash(0); // shrinks it
+}
+
+void key_index::replace(const record& from, record& to) {
+  const std::size_t hash = hash_of(to.key());
+  table& t = part_of(hash).records;
+  const auto at = t.find(lookup{hash, to.key()});
+  QUORUMD_INVARIANT(at != t.end() && *at == &from, "a record that is replaced is in the index");
+  const_cast<record*&>(*at) = &to; // its hash stays
 }
 
 void key_index::split(part& lower) {

@@ -60,6 +60,8 @@ class key_index {
   /// Does so in slices: adds about `count` records, and returns where to continue.
   [[nodiscard]] key_tree::iterator fill(const key_tree& tree, key_tree::iterator at, std::size_t count);
   void erase(const record& r);
+  /// Both records have the same key.
+  void replace(const record& from, record& to);
 
   /// The number of records that all tables have room for, and that the largest one has room for.
   [[nodiscard]] std::size_t slots() const;

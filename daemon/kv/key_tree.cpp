@@ -48,7 +48,7 @@ key_tree::~key_tree() {
 
 void key_tree::destroy(node* n) {
   if (n->is_leaf) {
-    delete static_cast<leaf*>(n);
+    free(static_cast<leaf*>(n));
     return;
   }
   auto* in = static_cast<inner*>(n);
@@ -169,7 +169,7 @@ void key_tree::became_dead(iterator at) {
 key_tree::iterator key_tree::insert(record& r) {
   ++changes_;
   ++size_;
-  if (root_ == nullptr) root_ = first_leaf_ = last_leaf_ = new leaf;
+  if (root_ == nullptr) root_ = first_leaf_ = last_leaf_ = new_leaf();
   // Snapshots and most imports come in the order of keys.
   const bool is_last = last_leaf_->size == 0 || last_leaf_->at[last_leaf_->size - 1]->key() < r.key();
   leaf* l = is_last ? last_leaf_ : leaf_of(r.key());
@@ -177,7 +177,7 @@ key_tree::iterator key_tree::insert(record& r) {
   if (l->size == leaf_slots) {
     // Inserts in the order of keys must leave full leaves.
     const bool appends = slot == leaf_slots && l->next == nullptr;
-    auto* right = new leaf;
+    auto* right = new_leaf();
     move_upper(*l, appends ? leaf_slots : leaf_slots / 2, *right);
     if (last_leaf_ == l) last_leaf_ = right;
     link_behind(*l, *right, appends ? &r : right->at[0]);
@@ -249,6 +249,25 @@ void key_tree::set_first(node* n, const record* first) {
   }
 }
 
+// --- moving ---
+
+void key_tree::replace(iterator at, record& to) {
+  at.leaf_->at[at.slot_] = &to;
+  if (at.slot_ == 0) set_first(at.leaf_, &to);
+}
+
+key_tree::iterator key_tree::leave_closed_page(iterator at) {
+  leaf* const from = at.leaf_;
+  if (at.slot_ != 0 || !page_heap::must_move(from, sizeof(leaf))) return at;
+  ++changes_;
+  leaf* const to = new (pages_.allocate(sizeof(leaf))) leaf(*from);
+  (to->parent != nullptr ? to->parent->at[to->slot].child : root_) = to;
+  (to->previous != nullptr ? to->previous->next : first_leaf_) = to;
+  (to->next != nullptr ? to->next->previous : last_leaf_) = to;
+  free(from);
+  return {to, 0};
+}
+
 // --- shrinking ---
 
 void key_tree::erase(const record& r) {
@@ -302,7 +321,7 @@ void key_tree::remove(node* n) {
   inner* parent = n->parent;
   const std::size_t slot = n->slot;
   if (n->is_leaf)
-    delete static_cast<leaf*>(n);
+    free(static_cast<leaf*>(n));
   else
     delete static_cast<inner*>(n);
   if (parent == nullptr) {

@@ -1,9 +1,11 @@
 #pragma once
 
 #include "daemon/kv/record.hpp"
+#include "daemon/slabs/page_heap.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <new>
 #include <string_view>
 
 namespace quorumd::kv {
@@ -38,7 +40,9 @@ class key_tree {
     std::size_t slot_ = 0;
   };
 
-  key_tree() = default;
+  /// The leaves are in that heap.
+  explicit key_tree(page_heap& pages)
+      : pages_(pages) {}
   key_tree(const key_tree&) = delete;
   key_tree& operator=(const key_tree&) = delete;
   ~key_tree();
@@ -64,12 +68,15 @@ class key_tree {
   /// Notes that the record at the position became live, or stopped being live. Invalidates no iterator.
   void became_live(iterator at);
   void became_dead(iterator at);
+  /// Puts a record with the same key at the position. Invalidates no iterator.
+  void replace(iterator at, record& to);
+  /// If a leaf begins at the position, moves it as page_heap::must_move() says. Returns the position.
+  [[nodiscard]] iterator leave_closed_page(iterator at);
   /// Counts the changes that invalidated iterators.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
  private:
-  /// A leaf takes 448 bytes. With 512, leaves would share their pages with the blocks of the history's deque, and a
-  /// compaction could return none of these pages.
+  /// A leaf takes 448 bytes.
   static constexpr std::size_t leaf_slots = 51;
   static constexpr std::size_t inner_slots = 32;
 
@@ -111,7 +118,10 @@ class key_tree {
   void join_if_sparse(leaf& l);
   void remove(node* n);
   static void destroy(node* n);
+  [[nodiscard]] leaf* new_leaf() { return new (pages_.allocate(sizeof(leaf))) leaf; }
+  static void free(leaf* l) { page_heap::release(l, sizeof(leaf)); }
 
+  page_heap& pages_;
   node* root_ = nullptr;
   leaf* first_leaf_ = nullptr;
   leaf* last_leaf_ = nullptr;

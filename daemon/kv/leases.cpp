@@ -192,6 +192,13 @@ void leases::attach(record& r, lease_id to) {
   l.keys.insert(l.keys.end(), &r);
 }
 
+void leases::replace(lease_id id, record& from, record& to) {
+  auto& keys = of(id).keys;
+  const auto at = keys.find(&from);
+  QUORUMD_INVARIANT(at != keys.end(), "a key whose newest version names a lease is attached to it");
+  keys.insert(keys.erase(at), &to);
+}
+
 record* leases::first_key(lease_id id) const {
   const lease& l = of(id);
   return l.keys.empty() ? nullptr : *l.keys.begin();

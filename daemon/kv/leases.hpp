@@ -92,6 +92,8 @@ class leases {
   void settle();
   /// Attaches a key while the store is built.
   void attach(record& r, lease_id to);
+  /// An attached key has got another record.
+  void replace(lease_id id, record& from, record& to);
   /// The first attached key, including changes of the revision that is being made; null if there is none.
   [[nodiscard]] record* first_key(lease_id id) const;
   /// Frees some memory of earlier moves. Frees more at a time the more there is.

@@ -3,6 +3,7 @@
 #include "daemon/kv/store.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 
 namespace quorumd::kv {
@@ -25,7 +26,8 @@ class reading {
   [[nodiscard]] std::size_t visits() const { return state_.work.visits(); }
   /// The size that the keys and values found so far take in a reply.
   [[nodiscard]] std::size_t reply_bytes() const { return state_.room.taken(); }
-  /// The result. The views are valid until the store's next begin or compact_step, or the end of this reading.
+  /// The result. The views are valid until the store's next begin, compact_step or move_step, or the end of this
+  /// reading.
   [[nodiscard]] result<range_reply> take_range();
   [[nodiscard]] result<reply> take_txn();
   /// Keeps a revision that was read here readable until store::unpin(), even if it was compacted meanwhile.
@@ -34,8 +36,8 @@ class reading {
  private:
   store& store_;
   store::run_state state_;
-  revision needs_; ///< the lowest revision that it reads
-  bool pinned_ = false;
+  revision needs_;           ///< the lowest revision that it reads
+  std::uint64_t number_ = 0; ///< among the store's readings that have paused; 0: it has not
   std::optional<error> refused_;
   std::optional<sliced<result<range_reply>>> range_;
   std::optional<sliced<result<reply>>> txn_;

@@ -8,17 +8,18 @@
 
 namespace quorumd::kv {
 
-record::owner record::make(std::string_view key) {
+record::owner record::make(page_heap& pages, std::string_view key) {
   QUORUMD_INVARIANT(key.size() <= UINT32_MAX, "a key is smaller than 4 GiB");
-  auto* memory = static_cast<char*>(::operator new(std::max(sizeof(record), key_at + key.size())));
+  auto* memory = static_cast<char*>(pages.allocate(memory_bytes_of(key.size())));
   owner r(new (memory) record(static_cast<std::uint32_t>(key.size())));
   std::copy(key.begin(), key.end(), memory + key_at);
   return r;
 }
 
 void record::destroyer::operator()(record* r) const {
+  const std::size_t bytes = r->memory_bytes();
   r->~record();
-  ::operator delete(r);
+  page_heap::release(r, bytes);
 }
 
 std::size_t record::up_to(revision r) const {
@@ -50,9 +51,9 @@ void record::push(version::owner v) {
   versions_.push_back(std::move(v));
 }
 
-void record::push_tombstone(revision mod, std::uint32_t sub) {
+void record::push_tombstone(page_heap& pages, revision mod, std::uint32_t sub) {
   QUORUMD_INVARIANT(live() && newest().mod < mod, "only a live key is deleted, in a later revision");
-  versions_.push_tombstone(mod, sub);
+  versions_.push_tombstone(pages, mod, sub);
 }
 
 } // namespace quorumd::kv

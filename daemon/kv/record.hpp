@@ -4,10 +4,12 @@
 #include "daemon/kv/version.hpp"
 #include "daemon/kv/version_list.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 namespace quorumd::kv {
 
@@ -19,9 +21,11 @@ class record {
   };
   using owner = std::unique_ptr<record, destroyer>;
   /// The key's bytes follow the record's members in memory: one allocation.
-  [[nodiscard]] static owner make(std::string_view key);
+  [[nodiscard]] static owner make(page_heap& pages, std::string_view key);
 
   [[nodiscard]] std::string_view key() const { return {reinterpret_cast<const char*>(this) + key_at, key_size_}; }
+  /// The size of its allocation.
+  [[nodiscard]] std::size_t memory_bytes() const { return memory_bytes_of(key_size_); }
   [[nodiscard]] bool live() const { return !newest().tombstone(); }
   /// version::none if the record has no version.
   [[nodiscard]] const version& newest() const { return versions_.newest(); }
@@ -48,11 +52,17 @@ class record {
   /// Makes v the newest version. Its revision must be above the newest one's, which becomes history.
   void push(version::owner v);
   /// Likewise for a tombstone. The key must be live.
-  void push_tombstone(revision mod, std::uint32_t sub);
+  void push_tombstone(page_heap& pages, revision mod, std::uint32_t sub);
   /// Removes the newest version. The one before it becomes the newest again.
   void pop_newest() { versions_.pop_back(); }
   /// Removes the oldest version. There must be at least two.
   void pop_oldest() { versions_.pop_front(); }
+  /// Puts a copy in the place of a version, and returns the original.
+  [[nodiscard]] version::owner replace(page_heap& pages, std::size_t i, version::owner copy) {
+    return versions_.replace(pages, i, std::move(copy));
+  }
+  /// For a new record that takes the place of another one.
+  void take_versions(record& from) { versions_.swap(from.versions_); }
 
  private:
   /// The key begins in the record's padding. So a record with a key of 20 bytes takes 32.
@@ -61,6 +71,9 @@ class record {
   explicit record(std::uint32_t key_size)
       : key_size_(key_size) {}
   ~record() = default;
+  [[nodiscard]] static std::size_t memory_bytes_of(std::size_t key_bytes) {
+    return std::max(sizeof(record), key_at + key_bytes);
+  }
   [[nodiscard]] const version* older_at(revision r) const;
 
   version_list versions_;

@@ -108,8 +108,8 @@ class error {
 template <class T>
 using result = boost::system::result<T, error>;
 
-/// One version of a key, as clients see it. The views are valid until the store's next mutation (apply, compact_step)
-/// or its end.
+/// One version of a key, as clients see it. The views are valid until the store's next mutation (apply, compact_step,
+/// move_step) or its end.
 struct key_value_view {
   std::string_view key;
   value_view value;

@@ -59,7 +59,8 @@ snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope, spared_meter* m
     , leases_(s.leases_, s.applied_)
     , accounts_(s.accounts_.capture())
     , standby_(s.standby_)
-    , spared_(meter) {
+    , is_scanning_(scope == snapshot_scope::packed && s.packer_.has_shared_bases())
+    , spared_(s.pages(), meter) {
   QUORUMD_INVARIANT(!s.is_outline(), "an outline has no snapshot");
   store_.cursors_.push_back(this);
 }
@@ -77,7 +78,8 @@ void snapshot_cursor::spare_oldest(const record& r) {
   const version& v = r[0];
   if (done_ || v.mod > header_.current || first_version(r) != 0) return;
   if (ignored_from_ && r.key() >= *ignored_from_) return;
-  if (r.key() > key_ || (r.key() == key_ && v.mod > after_)) spared_.add(r.key(), v);
+  if (is_scanning_) (void)scan(v); // its copy will not show that the base has other users
+  if (is_scanning_ || r.key() > key_ || (r.key() == key_ && v.mod > after_)) spared_.add(r.key(), v);
 }
 
 void snapshot_cursor::ignore_from(std::string_view key) {
@@ -106,15 +108,17 @@ std::size_t snapshot_cursor::yield(const record& r, const version& v) {
                                                       .lease = v.lease()});
   const std::size_t fixed_bytes = visit_bytes + r.key().size();
   if (!v.has_shared_base()) return fixed_bytes + v.size();
-  value_view whole(v);
-  QUORUMD_INVARIANT(version_hash(r.key(), v.parts(whole)) == v.hash(r.key()), "a packed value has its hash");
-  if (!savings_) {
-    made.value = decoded_.emplace_back(std::move(whole));
-    return fixed_bytes + v.size();
-  }
-  made.value = v.delta();
-  made.base = v.base().stored();
-  return fixed_bytes + v.delta().size() + v.size() / 8;
+  made.value = savings_ ? v.delta() : std::string_view(decoded_.emplace_back(v));
+  if (savings_) made.base = bases_.base_of(v);
+  const std::optional<std::string_view> whole = whole_value(made, checked_);
+  QUORUMD_INVARIANT(whole && version_hash(r.key(), v.parts(*whole)) == v.hash(r.key()), "a packed value has its hash");
+  return fixed_bytes + (savings_ ? v.delta().size() + v.size() / 8 : v.size());
+}
+
+std::size_t snapshot_cursor::scan(const version& v) {
+  if (!v.has_shared_base()) return visit_bytes;
+  bases_.expect(v);
+  return visit_bytes + v.delta().size() + v.size() / 8;
 }
 
 /// Adds the record's remaining versions to the slice. False: the slice ends before the last of them.
@@ -130,7 +134,7 @@ bool snapshot_cursor::yield(const record& r, slice_state& s) {
     r[i].prefetch_value(); // for the encoder
 
     after_ = r[i].mod;
-    const std::size_t bytes = yield(r, r[i]);
+    const std::size_t bytes = is_scanning_ ? scan(r[i]) : yield(r, r[i]);
     s.visited_bytes += bytes;
     s.yielded_bytes += bytes;
     s.ended = s.yielded_bytes >= s.bytes_max / 8 && ends_slice(r, r[i], bytes, s.bytes_max / 4);
@@ -147,13 +151,14 @@ bool snapshot_cursor::yield(const record& r, slice_state& s) {
 std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
   slice_.clear();
   decoded_.clear();
+  bases_.end_slice();
   visits_ = 0;
   if (done_) return slice_;
-  spared_.drop_below(key_);
+  if (!is_scanning_) spared_.drop_below(key_);
   slice_state s{.bytes_max = bytes_max, .key = key_};
   const key_tree::iterator end = ignored_from_ ? store_.tree_.lower_bound(*ignored_from_) : store_.tree_.end();
   key_tree::iterator held = ignored_from_ && key_ >= *ignored_from_ ? end : store_.tree_.lower_bound(key_);
-  for (auto spared = spared_.all().begin(); held != end || spared != spared_.all().end();) {
+  for (auto spared = spared_.all().lower_bound(key_); held != end || spared != spared_.all().end();) {
     const bool is_spared = spared != spared_.all().end() && (held == end || spared->first <= held->key());
     const record& r = is_spared ? *spared->second : *held;
     if (is_spared)
@@ -164,11 +169,13 @@ std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
     key_ = r.key();
     return slice_;
   }
-  done_ = true;
+  done_ = !std::exchange(is_scanning_, false);
+  key_.clear();
+  after_ = {};
   return slice_;
 }
 
-prepared_record::prepared_record(const record_view& r)
+prepared_record::prepared_record(page_heap& pages, const record_view& r)
     : view(r) {
   thread_local std::string buffer;
   const std::optional<std::string_view> value = whole_value(r, buffer);
@@ -176,13 +183,15 @@ prepared_record::prepared_record(const record_view& r)
   if (!is_valid) return;
   const version_parts parts = parts_of(r, *value);
   hash = version_hash(r.key, parts);
-  if (r.base.empty()) made = version::make(parts, hash);
+  if (r.base.empty()) made = version::make(pages, parts, hash);
 }
 
 store_builder::store_builder(const options& o, const snapshot_header& header, const restoration& how)
     : header_(header)
     , how_(how)
-    , store_(std::make_unique<store>(o)) {
+    , store_(std::make_unique<store>(o))
+    , pages_(store_->the_options().pages)
+    , bases_(*pages_) {
   store_->applied_ = header.applied;
   store_->current_ = header.current;
   store_->compacted_ = header.compacted;
@@ -263,7 +272,7 @@ result<void> store_builder::add(prepared_record p) {
   if (r.mod_revision >= header_.compacted) note_change(*made, p.hash);
   if (how_.outline && same_key) last_->pop_newest();
   if (r.tombstone() && last_->live()) // as the running store has it, in less memory
-    last_->push_tombstone(r.mod_revision, r.sub);
+    last_->push_tombstone(*pages_, r.mod_revision, r.sub);
   else
     last_->push(std::move(made));
   return {};
@@ -274,7 +283,8 @@ version::owner store_builder::version_of(prepared_record& p) {
   const version_parts parts = parts_of(p.view, p.view.value);
   if (!p.view.base.empty()) {
     store_->packer_.note_shared_base();
-    return how_.outline ? base_table().make(parts, p.hash, p.view.base) : bases_.make(parts, p.hash, p.view.base);
+    return how_.outline ? base_table(*pages_).make(parts, p.hash, p.view.base)
+                        : bases_.make(parts, p.hash, p.view.base);
   }
   if (savings_ || how_.outline || !is_packable(parts.value.size())) return std::move(p.made);
   p.made.reset(); // first, so that it leaves no gap in the heap
@@ -284,7 +294,7 @@ version::owner store_builder::version_of(prepared_record& p) {
 
 void store_builder::open_record(std::string_view key) {
   store_->key_bytes_ += key.size();
-  omitted_ = record::make(key);
+  omitted_ = record::make(*pages_, key);
   last_ = omitted_.get();
   if (!how_.outline || key.starts_with(link_keys)) place_ = store_->tree_.insert(*omitted_.release());
 }

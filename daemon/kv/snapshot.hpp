@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/kv/base_filter.hpp"
 #include "daemon/kv/base_table.hpp"
 #include "daemon/kv/change_sorter.hpp"
 #include "daemon/kv/result.hpp"
@@ -65,6 +66,7 @@ struct record_view {
 enum class snapshot_scope : std::uint8_t {
   all,
   /// Like `all`, but packed values stay packed. A store that is built from them takes no more memory than this one.
+  /// The bases have only the bytes that the snapshot's values use.
   packed,
   /// Omits the parts that depend on a member's version or past, so that members can compare their snapshots.
   comparable,
@@ -95,8 +97,8 @@ class snapshot_cursor {
   /// The next records, ordered by key and then by revision: everything that can be read at the revisions from
   /// header().compacted to header().current, and their tombstones. A slice visits at most about bytes_max. It
   /// usually ends earlier, but not below an eighth of that, at a place that the records themselves determine. It may be
-  /// empty before done() if the store has gained many keys since. The views are valid until the next call, or the
-  /// store's next apply or compact_step.
+  /// empty before done(): while the cursor scans the bases, or if the store has gained many keys since. The views are
+  /// valid until the next call, or the store's next apply, compact_step or move_step.
   [[nodiscard]] std::span<const record_view> next(std::size_t bytes_max);
   /// The keys and versions that the last call of next() visited.
   [[nodiscard]] std::size_t visits() const { return visits_; }
@@ -104,6 +106,7 @@ class snapshot_cursor {
   [[nodiscard]] std::uint64_t spared_bytes() const { return spared_.bytes(); }
 
  private:
+  friend class compactor;
   friend class standby_writer;
   friend class store;
   struct slice_state;
@@ -115,6 +118,8 @@ class snapshot_cursor {
   [[nodiscard]] bool yield(const record& r, slice_state& s);
   /// Adds the version to the slice, and returns the bytes for which it counts there.
   [[nodiscard]] std::size_t yield(const record& r, const version& v);
+  /// Likewise while it scans.
+  [[nodiscard]] std::size_t scan(const version& v);
   [[nodiscard]] std::size_t first_version(const record& r) const;
 
   store& store_;
@@ -125,12 +130,15 @@ class snapshot_cursor {
   std::vector<account_item> accounts_;
   const standby_state standby_;
   std::optional<std::string> ignored_from_;
-  std::string key_; ///< the next key to yield,
-  revision after_;  ///< and only its versions above this revision
+  std::string key_;  ///< the next key to yield,
+  revision after_;   ///< and only its versions above this revision
+  bool is_scanning_; ///< a first walk tells bases_ of all versions, and yields none
   bool done_ = false;
   std::size_t visits_ = 0;
   std::vector<record_view> slice_;
   std::deque<value_view> decoded_; ///< values of the slice
+  std::string checked_;            ///< a buffer for one value
+  base_filter bases_;
   spared_versions spared_;
 };
 
@@ -151,7 +159,8 @@ struct restoration {
 
 /// A record with its hash and a copy of its value. That is most of the work of loading it, and any thread can do it.
 struct prepared_record {
-  explicit prepared_record(const record_view& r);
+  /// The heap is that of the store's options.
+  prepared_record(page_heap& pages, const record_view& r);
 
   record_view view;
   std::uint64_t hash = 0;
@@ -178,7 +187,7 @@ class store_builder {
   /// Add all leases before the first record.
   [[nodiscard]] result<void> add(const lease_record& l);
   /// Copies the record's bytes.
-  [[nodiscard]] result<void> add(const record_view& r) { return add(prepared_record(r)); }
+  [[nodiscard]] result<void> add(const record_view& r) { return add(prepared_record(store_->pages(), r)); }
   [[nodiscard]] result<void> add(prepared_record p);
   /// For a caller that must not block. After the last record, it does the work of finish() for about so many keys and
   /// changes. Returns whether more are left.
@@ -199,6 +208,7 @@ class store_builder {
   snapshot_header header_;
   restoration how_;
   std::unique_ptr<store> store_;
+  const std::shared_ptr<page_heap> pages_; ///< for omitted_, which may outlive the store
   record* last_ = nullptr;
   record::owner omitted_;    ///< owns last_ if the outline omits that key
   key_tree::iterator place_; ///< the position of last_

@@ -20,12 +20,11 @@ std::uint64_t spared_bytes_of(std::string_view key, const version& v) {
 void spared_versions::add(std::string_view key, const version& v) {
   auto at = records_.find(key);
   if (at == records_.end()) {
-    record::owner made = record::make(key);
+    record::owner made = record::make(pages_, key);
     const std::string_view own_key = made->key();
     at = records_.emplace(own_key, std::move(made)).first;
   }
-  at->second->push(v.has_shared_base() ? bases_.make(v.parts(v.delta()), v.hash(key), v.base().stored())
-                                       : version::make(v.parts(v.stored()), v.hash(key)));
+  at->second->push(bases_.copy(key, v));
   resize(bytes_ + spared_bytes_of(key, at->second->newest()));
 }
 

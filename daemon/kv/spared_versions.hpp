@@ -20,8 +20,10 @@ class spared_versions {
   using records = absl::btree_map<std::string_view, record::owner>;
 
   /// The meter may be null. Otherwise it must outlive this object.
-  explicit spared_versions(spared_meter* meter)
-      : meter_(meter) {}
+  spared_versions(page_heap& pages, spared_meter* meter)
+      : pages_(pages)
+      , meter_(meter)
+      , bases_(pages) {}
   spared_versions(const spared_versions&) = delete;
   spared_versions& operator=(const spared_versions&) = delete;
   ~spared_versions() { resize(0); }
@@ -38,6 +40,7 @@ class spared_versions {
  private:
   void resize(std::uint64_t bytes);
 
+  page_heap& pages_;
   spared_meter* const meter_;
   records records_;
   base_table bases_;

@@ -119,18 +119,13 @@ standby_writer::running standby_writer::run(const steps::copy_keys& c) {
 /// began before keep them for a short while, and new ones are refused.
 sliced<bool> standby_writer::free_history() {
   work& slice = store_.state_->work;
-  for (change_log& changes = store_.changes_; !changes.empty();) {
+  for (const change_log& changes = store_.changes_; !changes.empty();) {
     const bool is_pinned = !store_.pinned_floors_.empty() && *store_.pinned_floors_.begin() < store_.compacted_;
     if (!slice.spend() || is_pinned) {
       co_await slice.pause();
       if (is_pinned || changes.empty()) continue;
     }
-    if (store_.freed_ == 0)
-      store_.free_superseded(changes.of(0), changes.at(0));
-    else
-      --store_.freed_;
-    store_.free_tombstone(changes.of(0), changes.at(0));
-    changes.pop_front();
+    store_.compactor_.free_oldest();
   }
   QUORUMD_INVARIANT(store_.tree_.begin() == store_.tree_.end(), "a store without keys and changes has no records");
   co_return true;

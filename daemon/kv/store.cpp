@@ -2,6 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 #include "daemon/kv/history.hpp"
+#include "daemon/kv/page_mover.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "daemon/kv/standby_writer.hpp"
 #include "daemon/kv/store_walk.hpp"
@@ -16,8 +17,15 @@ namespace quorumd::kv {
 
 store::run_state::run_state() = default;
 
+options with_pages(options o) {
+  if (!o.pages) o.pages = std::make_shared<page_heap>();
+  return o;
+}
+
 store::store(const options& o)
-    : options_(o) {}
+    : options_(with_pages(o))
+    , tree_(pages())
+    , packer_(pages()) {}
 
 store::~store() {
   QUORUMD_INVARIANT(!is_pinned(), "no snapshot cursor, reading or pin outlives its store");
@@ -359,7 +367,7 @@ bool store::erase(record& r, std::optional<key_tree::iterator> at, bool prev_kv,
 
 store::placed store::record_of(std::string_view key) {
   if (record* known = index_.find(key)) return {known, {}};
-  record* made = record::make(key).release();
+  record* made = record::make(pages(), key).release();
   key_bytes_ += key.size();
   index_.insert(*made);
   return {made, tree_.insert(*made)};
@@ -410,7 +418,7 @@ void store::write_tombstone(record& r, change& c, std::optional<key_tree::iterat
   --changed_.keys;
   changed_.bytes -= r.key().size() + before.size();
   copies_.subtract(r);
-  r.push_tombstone(c.main, sub);
+  r.push_tombstone(pages(), c.main, sub);
   copies_.add(r);
   if (const lease_id from = before.lease()) {
     --changed_.attached;
@@ -437,45 +445,21 @@ void store::retain_history(revision from, std::uint64_t bytes_max) {
   retained_bytes_max_ = bytes_max;
 }
 
-bool store::compact_step(std::size_t changes_max) {
-  const revision floor = pinned_floors_.empty() ? retained() : std::min(retained(), *pinned_floors_.begin());
-  if (!floor) return false;
-  const auto can_free = [&] {
-    return !changes_.empty() && (changes_.at(0) < floor || (freed_ < changes_.size() && changes_.at(freed_) <= floor));
-  };
-  for (; changes_max != 0 && can_free(); --changes_max) {
-    prefetch_for_freeing(changes_, freed_);
-    const revision oldest = changes_.at(0);
-    if (freed_ == 0 || oldest == floor) {
-      free_superseded(changes_.of(freed_), oldest);
-      ++freed_;
-    }
-    if (oldest == floor) continue;
-    free_tombstone(changes_.of(0), oldest);
-    changes_.pop_front();
-    --freed_;
-  }
-  return can_free();
+void store::begin_moving(page_heap::pass p) {
+  QUORUMD_INVARIANT(!is_moving(), "a pass begins after the last one has ended");
+  mover_ = std::make_unique<page_mover>(*this, std::move(p));
 }
 
-/// Frees what a change superseded. All earlier changes were freed, so the key's oldest version is the superseded one,
-/// or the change's own.
-void store::free_superseded(record& r, revision at) {
-  if (r[0].mod == at) return;
-  QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < at && r[1].mod == at, "a change follows what it superseded");
-  for (snapshot_cursor* const c : cursors_) c->spare_oldest(r);
-  meter_.remove(r[0]);
-  r.pop_oldest();
+bool store::move_step(std::size_t visits_max) {
+  if (!is_moving() || busy()) return false;
+  const bool has_worked = mover_->step(visits_max);
+  if (mover_->is_done()) mover_.reset();
+  return has_worked;
 }
 
-void store::free_tombstone(record& r, revision at) {
-  QUORUMD_INVARIANT(r[0].mod == at, "a change that is forgotten made its key's oldest version");
-  if (!r[0].tombstone()) return;
-  for (snapshot_cursor* const c : cursors_) c->spare_oldest(r);
-  if (r.size() == 1)
-    remove(r);
-  else
-    r.pop_oldest();
+void store::forget(const version& v) {
+  meter_.remove(v);
+  if (is_moving()) mover_->forget(v);
 }
 
 void store::discard_value(std::string_view key) {
@@ -484,9 +468,9 @@ void store::discard_value(std::string_view key) {
   for (snapshot_cursor* const c : cursors_) c->spare_oldest(*r);
   const version_parts parts = r->newest().parts({});
   meter_.end_life(r->newest());
-  meter_.remove(r->newest());
+  forget(r->newest());
   r->pop_newest();
-  r->push(version::make(parts, 0));
+  r->push(version::make(pages(), parts, 0));
 }
 
 /// Removes the record from the store.

@@ -4,6 +4,7 @@
 #include "daemon/kv/accounts.hpp"
 #include "daemon/kv/change_log.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/compactor.hpp"
 #include "daemon/kv/copies.hpp"
 #include "daemon/kv/decision.hpp"
 #include "daemon/kv/key_index.hpp"
@@ -18,12 +19,14 @@
 #include "daemon/kv/standby_state.hpp"
 #include "daemon/kv/value_packer.hpp"
 #include "daemon/kv/work.hpp"
+#include "daemon/slabs/page_heap.hpp"
 
 #include <boost/container/small_vector.hpp>
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -35,7 +38,12 @@ namespace quorumd::kv {
 struct options {
   /// due_compaction lets history exceed the settings by a tenth or by this many revisions, whichever is more.
   std::uint64_t compaction_slack = 1000;
+  /// The stores of a group share one. Null: the store gets its own.
+  std::shared_ptr<page_heap> pages{};
 };
+
+/// The same options with a heap, for stores that shall share it.
+[[nodiscard]] options with_pages(options o);
 
 /// Counts what a store has run, for metrics. It is no part of the state.
 struct operation_counts {
@@ -51,6 +59,7 @@ enum class reach : std::uint8_t {
   held,   ///< also all later ones, whose versions such a pin keeps in memory too
 };
 
+class page_mover;
 class snapshot_cursor;
 
 /// The state machine: etcd v3's data model in memory. A pure function of the applied commands: no clock, no I/O, no
@@ -77,7 +86,7 @@ class store {
              const caller& by = {});
   /// Continues the command and visits at most visits_max records. Returns whether it is ready for finish().
   [[nodiscard]] bool proceed(std::size_t visits_max);
-  /// The command's result. Call it once. The reply's views are valid until the next begin or compact_step.
+  /// The command's result. Call it once. The reply's views are valid until the next begin, compact_step or move_step.
   [[nodiscard]] result<reply> finish();
   /// Whether a command is under way, between begin() and finish().
   [[nodiscard]] bool busy() const { return beginning_ != log_index(); }
@@ -94,8 +103,8 @@ class store {
   /// Notes a log entry that has no command for the state machine.
   void skip(log_index index);
 
-  /// Reads a range in one go. The views are valid until the next begin or compact_step. Takes O(log n) for one key, and
-  /// O(keys in the range) for others. Use a `reading` for ranges that may be long.
+  /// Reads a range in one go. The views are valid until the next begin, compact_step or move_step. Takes O(log n) for
+  /// one key, and O(keys in the range) for others. Use a `reading` for ranges that may be long.
   [[nodiscard]] result<range_reply> range(const range_request& r) const;
 
   /// Keeps a revision within reach::held readable on this node, for range() and reading, until unpin(). Compact
@@ -118,8 +127,8 @@ class store {
   [[nodiscard]] revision current() const { return current_; }
   /// The lowest revision that can be read; 0 before the first compaction.
   [[nodiscard]] revision compacted() const { return compacted_; }
-  /// The lowest revision from which on `history` knows all changes. Usually compacted(). If the store was built
-  /// from a snapshot without the deletions of that revision, it is the next one until the next compaction.
+  /// The lowest revision from which on `history` knows all changes. Usually compacted(). If the store lacks the
+  /// deletions of that revision, it is the next one until the next compaction.
   [[nodiscard]] revision history_floor() const { return compacted_ < history_from_ ? history_from_ : compacted_; }
   /// Keeps the changes after the revision in `history` on this node, although the cluster compacts them automatically.
   /// A client's compaction still removes them. So does one that would leave more than `bytes_max` retained. With 0
@@ -162,7 +171,18 @@ class store {
   /// Returns whether another call would free more. Keys that were deleted at compacted() itself stay until the next
   /// compaction, without their values. Versions that a pin or a reading needs stay too: call this again after it is
   /// gone, as after each compact command.
-  bool compact_step(std::size_t changes_max);
+  bool compact_step(std::size_t changes_max) { return compactor_.step(changes_max); }
+  [[nodiscard]] compactor& the_compactor() { return compactor_; }
+
+  /// For further stores that share this one's heap.
+  [[nodiscard]] const kv::options& the_options() const { return options_; }
+  [[nodiscard]] page_heap& pages() const { return *options_.pages; }
+  /// Takes part in a pass over pages(), which lasts until is_moving() ends.
+  void begin_moving(page_heap::pass p);
+  [[nodiscard]] bool is_moving() const { return mover_ != nullptr; }
+  /// Visits about so many keys and versions for that pass, unless a command is under way. It changes no answer.
+  /// Returns whether it found anything to do.
+  bool move_step(std::size_t visits_max);
 
   /// The compact command to propose so that history stays within the settings. Empty if history is small enough, or
   /// exceeds the maximum number of revisions by less than options::compaction_slack. Ignores compactions that are
@@ -213,9 +233,11 @@ class store {
   void listen(lease_listener* l) { leases_.listen(l); }
 
  private:
+  friend class compactor;
   friend class comparison;
   friend class folders;
   friend class history;
+  friend class page_mover;
   friend class reading;
   friend class snapshot_cursor;
   friend class standby_writer;
@@ -356,8 +378,8 @@ class store {
   /// The sums of all versions that changes up to current() replaced.
   [[nodiscard]] const superseded& left_behind() const { return making_.main ? making_.sum_before : changes_.total(); }
   void forget_up_to(revision floor);
-  void free_superseded(record& r, revision at);
-  void free_tombstone(record& r, revision at);
+  /// Call it just before the version is destroyed.
+  void forget(const version& v);
   void remove(record& r);
   /// The lowest revision that a read at r needs to be readable.
   [[nodiscard]] revision floor_for(revision r, reach how = reach::pinned) const {
@@ -368,15 +390,17 @@ class store {
   options options_;
   key_tree tree_; ///< owns the records
   key_index index_;
-  /// Every change from the physical floor on, in order. Freed from the front. Changes at the floor itself stay, with
-  /// their tombstones, because history begins with them.
+  /// Every change from the physical floor on, in order. The compactor frees them from the front.
   change_log changes_;
-  std::size_t freed_ = 0;                 ///< the first changes whose superseded versions are freed
-  revision history_from_;                 ///< the snapshot that this store was built from has no earlier changes
+  compactor compactor_{*this};
+  revision history_from_;                 ///< this node lacks earlier changes, or frees them
   superseded forgotten_sum_;              ///< over the changes at or below compacted_
   std::multiset<revision> pinned_floors_; ///< the lowest revisions that readings and pins need
   std::multiset<revision> kept_;          ///< the part of pinned_floors_ that comes from pin()
+  std::uint64_t paused_readings_ = 0;     ///< so many readings have ever paused
+  std::set<std::uint64_t> open_readings_; ///< the numbers of those that have not ended
   std::vector<snapshot_cursor*> cursors_;
+  std::unique_ptr<page_mover> mover_;
   revision retained_from_{UINT64_MAX};
   std::uint64_t retained_bytes_max_ = 0;
 

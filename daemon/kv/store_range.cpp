@@ -107,7 +107,7 @@ class reply_order {
 
   bool operator()(const key_value_view& a, const key_value_view& b) const {
     const std::strong_ordering order = descending_ ? compare(b, a) : compare(a, b);
-    return order == 0 ? a.key < b.key : order < 0;
+    return std::is_eq(order) ? a.key < b.key : std::is_lt(order);
   }
 
  private:
@@ -424,13 +424,18 @@ reading::reading(store& s, const txn& t, const paging& how)
 }
 
 reading::~reading() {
-  if (pinned_) store_.pinned_floors_.erase(store_.pinned_floors_.find(needs_));
+  if (number_ == 0) return;
+  store_.pinned_floors_.erase(store_.pinned_floors_.find(needs_));
+  store_.open_readings_.erase(number_);
 }
 
 bool reading::proceed(std::size_t visits_max) {
   if (refused_) return true;
   if (range_ ? range_->run(state_.work, visits_max) : txn_->run(state_.work, visits_max)) return true;
-  if (!std::exchange(pinned_, true)) store_.pinned_floors_.insert(needs_);
+  if (number_ != 0) return false;
+  number_ = ++store_.paused_readings_;
+  store_.open_readings_.insert(number_);
+  store_.pinned_floors_.insert(needs_);
   return false;
 }
 

@@ -129,7 +129,7 @@ sliced<bool> store::undo(run_state& s) {
     record& r = changes_.of(changes_.size() - 1);
     changes_.pop_back();
     meter_.end_life(r.newest());
-    meter_.remove(r.newest());
+    forget(r.newest());
     const bool was_live = r.live();
     const lease_id was_of = r.newest().lease();
     copies_.subtract(r);

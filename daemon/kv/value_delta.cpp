@@ -25,6 +25,16 @@ int lz4_size(std::size_t bytes) {
   return static_cast<int>(bytes);
 }
 
+/// Takes a length in LZ4's block format: four bits of the token, and further bytes if these are all set.
+std::size_t take_length(std::size_t bits, std::string_view& block) {
+  std::size_t length = bits;
+  for (bool goes_on = bits == 15; goes_on && !block.empty(); block.remove_prefix(1)) {
+    length += static_cast<std::uint8_t>(block.front());
+    goes_on = block.front() == '\xff';
+  }
+  return length;
+}
+
 } // namespace
 
 std::optional<std::size_t> make_delta(std::string_view base, std::string_view value, std::span<char> into) {
@@ -78,6 +88,39 @@ bool apply_delta(std::string_view base, std::string_view delta, std::span<char> 
     delta.remove_prefix(stored);
   }
   return delta.empty() || into.size() < size;
+}
+
+/// A block is a series of literals, each followed by a match, except the last. A match that reaches back beyond the
+/// block's output begins in the dictionary. LZ4 has no call that tells them.
+void for_each_copied(std::string_view base, std::string_view delta,
+                     absl::FunctionRef<void(std::size_t, std::size_t)> copied) {
+  constexpr std::size_t distance_bytes = 2;
+  constexpr std::size_t match_bytes_least = 4;
+  if (delta.empty()) return copied(0, base.size());
+  delta.remove_prefix(delta_head_bytes);
+  for (std::size_t at = 0; !delta.empty(); at += delta_block_bytes) {
+    const std::size_t stored = load_le<std::uint16_t>(reinterpret_cast<const std::byte*>(delta.data()));
+    std::string_view block = delta.substr(block_head_bytes, stored);
+    delta.remove_prefix(block_head_bytes + stored);
+    const std::string_view dictionary = dictionary_at(base, at);
+    const auto dictionary_end = static_cast<std::size_t>(dictionary.data() - base.data()) + dictionary.size();
+    for (std::size_t made = 0; !block.empty();) {
+      const auto token = static_cast<std::uint8_t>(block.front());
+      block.remove_prefix(1);
+      const std::size_t literals = take_length(token >> 4U, block);
+      if (block.size() < literals + distance_bytes) break;
+      const std::size_t distance = load_le<std::uint16_t>(reinterpret_cast<const std::byte*>(&block[literals]));
+      block.remove_prefix(literals + distance_bytes);
+      const std::size_t match = match_bytes_least + take_length(token & 15U, block);
+      made += literals;
+      if (distance > made) {
+        const std::size_t back = distance - made;
+        QUORUMD_INVARIANT(back <= dictionary.size(), "a delta that was decoded stays within its dictionary");
+        copied(dictionary_end - back, std::min(match, back));
+      }
+      made += match;
+    }
+  }
 }
 
 } // namespace quorumd::kv

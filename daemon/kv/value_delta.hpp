@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <optional>
 #include <span>
@@ -35,5 +37,9 @@ inline constexpr std::size_t packed_bytes_max = std::size_t{256} * 1024;
 
 /// Writes the value, or as much of its beginning as fits. False: the delta is malformed. It may be any bytes.
 [[nodiscard]] bool apply_delta(std::string_view base, std::string_view delta, std::span<char> into);
+
+/// Calls `copied` with the offset and size of each part of the base that the value takes. The delta is well-formed.
+void for_each_copied(std::string_view base, std::string_view delta,
+                     absl::FunctionRef<void(std::size_t, std::size_t)> copied);
 
 } // namespace quorumd::kv

@@ -96,7 +96,7 @@ class value_packer::search {
 version::owner value_packer::try_packing(const version_parts& parts, std::uint64_t hash, const place& where) {
   QUORUMD_INVARIANT(is_packable(parts.value.size()), "other values cost no search");
   const bool explores = failures_ < failures_max || hash % failures_max == 0;
-  if (!explores && !has_shared_bases_) return version::make(parts, hash);
+  if (!explores && !has_shared_bases_) return version::make(pages_, parts, hash);
   const version& before = where.of.newest();
   search s(parts.value, explores);
   s.offer(before);
@@ -111,9 +111,9 @@ version::owner value_packer::try_packing(const version_parts& parts, std::uint64
     version_parts packed = parts;
     packed.value = s.delta();
     has_shared_bases_ = true;
-    return version::make(packed, hash, *s.base());
+    return version::make(pages_, packed, hash, *s.base());
   }
-  version::owner whole = version::make(parts, hash);
+  version::owner whole = version::make(pages_, parts, hash);
   if (s.base() != nullptr || s.follows_delta()) { // its successors shall try it, however many searches fail elsewhere
     whole->uses().is_shared = 1;
     has_shared_bases_ = true;

@@ -28,12 +28,17 @@ class value_packer {
     const accounts& rights;
   };
 
+  explicit value_packer(page_heap& pages)
+      : pages_(pages) {}
+
   /// The record's next version.
   [[nodiscard]] version::owner make(const version_parts& parts, std::uint64_t hash, const place& where) {
-    return is_packable(parts.value.size()) ? try_packing(parts, hash, where) : version::make(parts, hash);
+    return is_packable(parts.value.size()) ? try_packing(parts, hash, where) : version::make(pages_, parts, hash);
   }
   /// The store has got a packed version from elsewhere.
   void note_shared_base() { has_shared_bases_ = true; }
+  /// False: no version of the store has a shared base.
+  [[nodiscard]] bool has_shared_bases() const { return has_shared_bases_; }
 
   /// The version's value. Those that were packed since forget_fresh() need no decoding, up to 64 KiB.
   [[nodiscard]] value_view value_of(const version& v) const;
@@ -53,6 +58,7 @@ class value_packer {
   [[nodiscard]] version::owner try_packing(const version_parts& parts, std::uint64_t hash, const place& where);
   [[nodiscard]] bool check(const search& found, const version_parts& parts);
 
+  page_heap& pages_;
   std::uint32_t failures_ = 0; ///< searches among unshared values since one of them found a base
   bool has_shared_bases_ = false;
   std::vector<fresh_value> fresh_;

@@ -53,32 +53,33 @@ std::uint64_t hash_with_key(std::uint64_t key_hash, const version_parts& v) {
 
 constinit const version version::none{version_parts(), 0, false};
 
-version::owner version::make(const version_parts& parts, std::uint64_t hash) {
+version::owner version::make(page_heap& pages, const version_parts& parts, std::uint64_t hash) {
   QUORUMD_INVARIANT(parts.value.size() <= value_bytes_max, "a value is smaller than 256 MiB");
-  return allocate(parts, hash, parts.value.size(), nullptr);
+  return allocate(pages, parts, hash, parts.value.size(), nullptr);
 }
 
-version::owner version::make(const version_parts& parts, std::uint64_t hash, const version& base) {
+version::owner version::make(page_heap& pages, const version_parts& parts, std::uint64_t hash, const version& base) {
   const std::size_t value_bytes = size_after_delta(base.stored(), parts.value);
   QUORUMD_INVARIANT(!base.is_packed() && may_use_base(value_bytes, base.size()), "a base is whole, and not too large");
   use_counts& counts = base.uses();
   QUORUMD_INVARIANT(counts.versions != users_max, "the users of a base can be counted");
   ++counts.versions;
   counts.is_shared = 1;
-  return allocate(parts, hash, value_bytes, &base);
+  return allocate(pages, parts, hash, value_bytes, &base);
 }
 
-version::owner version::make_linked_tombstone(revision mod, std::uint32_t sub, const version& before) {
-  auto* const made = new (::operator new(sizeof(version) + sizeof(void*))) version({.mod = mod, .sub = sub}, 0, false);
-  new (made + 1) const version*(&before);
+version::owner version::make_linked_tombstone(page_heap& pages, revision mod, std::uint32_t sub,
+                                              const version& before) {
+  auto* const made = new (pages.allocate(sizeof(version) + sizeof(void*))) version({.mod = mod, .sub = sub}, 0, false);
+  made->link_to(before);
   return owner(made);
 }
 
-version::owner version::allocate(const version_parts& parts, std::uint64_t hash, std::size_t value_bytes,
-                                 const version* base) {
+version::owner version::allocate(page_heap& pages, const version_parts& parts, std::uint64_t hash,
+                                 std::size_t value_bytes, const version* base) {
   static_assert(sizeof(use_counts) == 8 && sizeof(base_link) == 16, "extra() counts one word and two");
   const std::size_t words = version(parts, value_bytes, base != nullptr).extra();
-  void* const memory = ::operator new(sizeof(version) + words * sizeof(std::uint64_t) + parts.value.size());
+  void* const memory = pages.allocate(sizeof(version) + words * sizeof(std::uint64_t) + parts.value.size());
   auto* const made = new (memory) version(parts, value_bytes, base != nullptr);
   auto* next = reinterpret_cast<std::uint64_t*>(made + 1);
   if (made->form_ == form::later) {
@@ -99,8 +100,8 @@ version::owner version::allocate(const version_parts& parts, std::uint64_t hash,
 
 void version::release(const version* v) {
   const version& whole = v->base();
-  if (v->packed_) ::operator delete(const_cast<version*>(v));
-  if (--whole.uses().versions == 0) ::operator delete(const_cast<version*>(&whole));
+  if (v->packed_) v->free();
+  if (--whole.uses().versions == 0) whole.free();
 }
 
 void version::copy_value_to(std::span<char> into) const {

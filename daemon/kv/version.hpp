@@ -2,6 +2,7 @@
 
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/value_delta.hpp"
+#include "daemon/slabs/page_heap.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -11,6 +12,8 @@
 #include <string_view>
 
 namespace quorumd::kv {
+
+using slabs::page_heap;
 
 /// The content of a version. A tombstone has the number 0.
 struct version_parts {
@@ -35,7 +38,7 @@ struct deletion_hashes {
   std::uint64_t tombstone = 0;
 };
 
-/// One version of a key, in one allocation with its value. Its content never changes or moves, so views stay valid.
+/// One version of a key, in one allocation with its value. Its content never changes.
 ///
 /// The value is either *whole*, or *packed*: a delta against the value of a whole version, its *base*. A base is never
 /// packed, so a read decodes one delta at most. A base lives until its owner and all its packed versions are gone.
@@ -49,17 +52,19 @@ class version {
   struct destroyer {
     void operator()(const version* v) const {
       if (is_packable(v->size_)) return release(v);
-      ::operator delete(const_cast<version*>(v));
+      v->free();
     }
   };
   using owner = std::unique_ptr<const version, destroyer>;
   static constexpr std::uint32_t value_bytes_max = (std::uint32_t{1} << 28) - 1;
   /// A whole version. `hash` is the version_hash() of the key and the parts.
-  [[nodiscard]] static owner make(const version_parts& parts, std::uint64_t hash);
+  [[nodiscard]] static owner make(page_heap& pages, const version_parts& parts, std::uint64_t hash);
   /// A packed version. `parts.value` is a well-formed delta against the base, which becomes shared.
-  [[nodiscard]] static owner make(const version_parts& parts, std::uint64_t hash, const version& base);
+  [[nodiscard]] static owner make(page_heap& pages, const version_parts& parts, std::uint64_t hash,
+                                  const version& base);
   /// A tombstone that points to the version before it, for version_list.
-  [[nodiscard]] static owner make_linked_tombstone(revision mod, std::uint32_t sub, const version& before);
+  [[nodiscard]] static owner make_linked_tombstone(page_heap& pages, revision mod, std::uint32_t sub,
+                                                   const version& before);
   /// Stands for the version of a key that does not exist. All its numbers are 0.
   static const version none;
 
@@ -79,6 +84,10 @@ class version {
   /// The value if it is whole, or else the delta.
   [[nodiscard]] std::string_view stored() const {
     return {reinterpret_cast<const char*>(words() + extra()), packed_ ? link().delta_bytes : size_};
+  }
+  /// The size of its allocation, as far as page_heap needs it.
+  [[nodiscard]] std::size_t memory_bytes() const {
+    return sizeof(version) + extra() * sizeof(std::uint64_t) + stored().size();
   }
   /// Empty for a whole version, and for one that equals its base.
   [[nodiscard]] std::string_view delta() const { return packed_ ? stored() : std::string_view(); }
@@ -116,6 +125,8 @@ class version {
   [[nodiscard]] const version& linked() const {
     return **std::launder(reinterpret_cast<const version* const*>(words()));
   }
+  /// Likewise. That version was replaced by a copy.
+  void link_to(const version& copy) const { new (const_cast<std::uint64_t*>(words())) const version*(&copy); }
   /// Starts to load the members and the hash into the cache.
   void prefetch() const {
     __builtin_prefetch(this);
@@ -148,9 +159,10 @@ class version {
       , form_(form_of(p)) {}
 
   /// `base` is null for a whole version.
-  [[nodiscard]] static owner allocate(const version_parts& parts, std::uint64_t hash, std::size_t value_bytes,
-                                      const version* base);
+  [[nodiscard]] static owner allocate(page_heap& pages, const version_parts& parts, std::uint64_t hash,
+                                      std::size_t value_bytes, const version* base);
   static void release(const version* v);
+  void free() const { page_heap::release(const_cast<version*>(this), memory_bytes()); }
   [[nodiscard]] static constexpr form form_of(const version_parts& p) {
     if (p.number == 0) return form::tombstone;
     return p.number == 1 && p.create == p.mod ? form::first : form::later;

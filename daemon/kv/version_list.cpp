@@ -52,9 +52,9 @@ void version_list::push_back(version::owner v) {
     few()[few().size++] = v.release();
 }
 
-void version_list::push_tombstone(revision mod, std::uint32_t sub) {
-  if (!is(form::one)) return push_back(version::make({.mod = mod, .sub = sub}, 0));
-  become(form::deleted, version::make_linked_tombstone(mod, sub, one()).release());
+void version_list::push_tombstone(page_heap& pages, revision mod, std::uint32_t sub) {
+  if (!is(form::one)) return push_back(version::make(pages, {.mod = mod, .sub = sub}, 0));
+  become(form::deleted, version::make_linked_tombstone(pages, mod, sub, one()).release());
 }
 
 void version_list::pop_front() {
@@ -81,6 +81,22 @@ void version_list::pop_back() {
   else
     --few().size;
   shrink();
+}
+
+version::owner version_list::replace(page_heap& pages, std::size_t i, version::owner copy) {
+  version::owner original(&(*this)[i]);
+  QUORUMD_INVARIANT(copy->mod == original->mod, "a version is replaced by its copy");
+  if (is(form::one))
+    become(form::one, copy.release());
+  else if (is(form::few))
+    few()[i] = copy.release();
+  else if (is(form::many))
+    many()[i] = copy.release();
+  else if (i == 0)
+    tombstone().link_to(*copy.release());
+  else
+    become(form::deleted, version::make_linked_tombstone(pages, copy->mod, copy->sub, original->linked()).release());
+  return original;
 }
 
 /// Gives back the memory of a burst of writes.

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <utility>
 
 namespace quorumd::kv {
 
@@ -40,9 +41,12 @@ class version_list {
 
   void push_back(version::owner v);
   /// The list must not be empty.
-  void push_tombstone(revision mod, std::uint32_t sub);
+  void push_tombstone(page_heap& pages, revision mod, std::uint32_t sub);
   void pop_front();
   void pop_back();
+  /// Puts a copy in the place of a version, and returns the original.
+  [[nodiscard]] version::owner replace(page_heap& pages, std::size_t i, version::owner copy);
+  void swap(version_list& other) noexcept { std::swap(tagged_, other.tagged_); }
 
  private:
   /// Stands in the two lowest bits of the pointer.

@@ -217,20 +217,39 @@ class MemoryLimit(unittest.TestCase):
             c.admin("--keyspace", "blue", "put", f"k{n % 30}", "-", stdin=noise(100_000))
         self.assertNotIn("quota", c.admin("--keyspace", "blue", "status").stderr)
 
-    def test_gaps_in_the_heap_of_a_follower(self):
-        """Each round leaves a few values on all pages of one size class. No estimate shows that memory."""
-        c = self.cluster(3, "history.bytes_max=1MiB", "history.deletion_grace=0s")
+    def test_deletions_leave_no_gaps_in_the_heap_of_a_follower_or_in_its_replay(self):
+        """Each round leaves a few values on all pages of one size class."""
+        c = self.cluster(3, "history.bytes_max=1MiB", "history.deletion_grace=0s", "storage.snapshot_every_bytes=1GiB")
         c.admin("leader", "transfer", "n1")
         for size in (200, 300, 400, 500, 600, 700, 800, 950):
             lines = "".join(f"{'kept' if n % 8 == 0 else 'gone'}/{size}/{n}\t{noise(size)}\n" for n in range(14_000_000 // size))
-            refusal = c.admin("import", "-", stdin=lines, check=False).stderr
-            if "memory limit" in refusal:
-                break
+            c.admin("import", "-", stdin=lines)
             c.admin("del", "gone/", "--prefix")
         self.assertLess(c.peak_mib(), LIMIT_MIB)
-        self.assertIn("n3 has nearly reached its memory limit", refusal)
-        c.admin("del", "", "--prefix")
-        eventually(lambda: c.admin("put", "again", "1"))
+        c.kill(2)
+        c.start(2)
+        eventually(lambda: c.cli(2, "put", "again", "1"), 120)
+        self.assertLess(c.peak_mib(), LIMIT_MIB)
+
+    def test_an_emptied_store_takes_its_whole_capacity_again(self):
+        c = self.cluster(1)
+        c.admin("import", "-", stdin="".join(f"a/{n:0998}\tv\n" for n in range(35_000)))
+        c.admin("del", "a/", "--prefix")
+        c.admin("import", "-", stdin="".join(f"b/{n}\t{noise(20_000)}\n" for n in range(2000)))
+        c.admin("put", "again", "1")
+
+    def test_a_member_has_no_huge_pages(self):
+        self.assertRegex(pathlib.Path(f"/proc/{self.cluster(1).processes[0].pid}/status").read_text("utf-8"), r"THP_enabled:\s*0")
+
+    def test_a_restore_that_does_not_fit_is_refused(self):
+        c = self.enterContext(contextlib.closing(Cluster("memory", 1, STEADY)))
+        c.cli(0, "import", "-", stdin="".join(f"k{n}\t{noise(1_000_000)}\n" for n in range(50)))
+        c.cli(0, "snapshot", "save", c.file("backup"))
+        restore = [QUORUMD, "snapshot", "restore", c.file("backup"), "--data-dir", c.file("new")]
+        refusal = run([*restore, "--set", "runtime.memory_bytes=32MiB"], check=False)
+        self.assertIn("the member's limit of 32 MiB", refusal.stderr)
+        self.assertFalse(pathlib.Path(c.file("new")).exists())
+        run([*restore, "--set", "runtime.memory_bytes=256MiB"])
 
 
 if __name__ == "__main__":

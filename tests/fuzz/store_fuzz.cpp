@@ -53,6 +53,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const bool other = cut.finish().has_value();
     while (cut.compact_step(slice)) {
     }
+    if (!cut.is_moving()) cut.begin_moving(cut.pages().begin_pass(kv::page_heap::extent::all_pages));
+    cut.move_step(slice);
     QUORUMD_INVARIANT(one == other && whole.content_hash() == cut.content_hash(), "slices change nothing");
   }
   QUORUMD_INVARIANT(whole.content_hash() == whole.recompute_content_hash(), "the hash is that of the contents");

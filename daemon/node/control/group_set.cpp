@@ -66,8 +66,7 @@ void group_set::build(group_id id, const group_options& o, group::origin state, 
                                    .observer = s.reporter ? *s.reporter : outside_.observer,
                                    .fatal = outside_.fatal,
                                    .passwords = outside_.passwords,
-                                   .worker = &outside_.snapshot_worker,
-                                   .store = o.store};
+                                   .worker = &outside_.snapshot_worker};
   s.replica = std::make_unique<group>(pace, around, o, std::move(state), make);
 }
 

@@ -38,7 +38,7 @@ group::group(const options& o, const dependencies& d, const keyspace_options& ke
     , admitted_(from.witness)
     , leader_(o.election_timeout)
     , context_{loop_, wake_, tasks_, fatal_, d.observer, clock_, stages_, sinks_, queues_, admitted_, leader_}
-    , keyspaces_(keys, context_, {*this, d.passwords, d.worker, d.store, d.id}, std::move(from),
+    , keyspaces_(keys, context_, {*this, d.passwords, d.worker, d.id}, std::move(from),
                  [&](state_machine& machine) {
                    ordering_ = make(context_, machine);
                    return keyspace_set::consensus{*ordering_, ordering_->cluster()};

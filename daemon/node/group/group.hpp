@@ -41,7 +41,6 @@ class group final : public keyspace_host {
     coro::fatal_hook& fatal;
     password_hasher* passwords = nullptr; ///< null: requests with passwords are refused
     coro::worker* worker = nullptr;       ///< frees the stores of deleted keyspaces; null: the loop does
-    kv::options store{};                  ///< for new keyspaces
   };
   using origin = keyspace_set::origin;
   using ordering_maker = std::function<std::unique_ptr<ordering>(const turn_context&, state_machine&)>;

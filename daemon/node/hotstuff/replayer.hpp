@@ -19,8 +19,7 @@ class replayer {
   /// Stops where a snapshot is due. False if an entry cannot be applied.
   [[nodiscard]] bool run() {
     while (!state_.stopped_at() && (runner_.proceed() || !state_.idle())) (void)state_.proceed(SIZE_MAX / 2);
-    while (state_.store().compact_step(SIZE_MAX)) {
-    }
+    state_.free_memory();
     return !state_.stopped_at();
   }
   [[nodiscard]] applier& state() { return state_; }

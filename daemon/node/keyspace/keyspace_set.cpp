@@ -18,7 +18,6 @@ keyspace_set::keyspace_set(const keyspace_options& o, const turn_context& c, con
     , root_(o, c, {{}, state_, ready_, consensus_.log, consensus_.cluster, d.host, pending_, d.passwords})
     , context_{.turn = c,
                .options = with_one_counter(o),
-               .store = d.store,
                .passwords = d.passwords,
                .pending = pending_,
                .queues = queues_,
@@ -136,10 +135,19 @@ void keyspace_set::maintain_memory() {
                                                              std::max(queues_.stored_bytes(), queues_.memory_bytes());
   if (!may_exceed && !is_short) return;
   each([&](keyspace& k) { // an idle keyspace frees nothing by itself
-    const kv::store& s = k.store();
+    kv::store& s = k.state_to_change().store();
     if ((may_exceed && s.history_bytes() > queues_.memory().history_bytes_max(s)) ||
-        (is_short && (s.is_pinned() || s.retained() != s.compacted())))
+        (is_short && (s.is_pinned() || s.retained() != s.compacted() || s.the_compactor().deleted_bytes() != 0)))
       turns_.wake(k);
+  });
+}
+
+void keyspace_set::begin_moving_if_due() {
+  kv::page_heap& pages = state_.store().pages();
+  if (!pages.is_pass_due(queues_.memory().heap().room_bytes())) return;
+  each([this, pass = pages.begin_pass()](keyspace& k) {
+    k.state_to_change().store().begin_moving(pass);
+    turns_.wake(k);
   });
 }
 
@@ -222,6 +230,7 @@ bool keyspace_set::apply_some() {
 void keyspace_set::serve(coro::duration budget) {
   queues_.count_memory();
   queues_.memory().measure(context_.turn.stages.turn());
+  begin_moving_if_due();
   turns_.serve(budget);
 }
 

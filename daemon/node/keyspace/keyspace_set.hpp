@@ -72,7 +72,6 @@ class keyspace_set final : public state_machine {
     keyspace_host& host;
     password_hasher* passwords;
     coro::worker* worker;
-    kv::options store; ///< for new keyspaces
     group_id group{1};
   };
   struct consensus {
@@ -138,6 +137,7 @@ class keyspace_set final : public state_machine {
   /// Wakes the request's keyspace. Null: there is none, and the request has failed.
   [[nodiscard]] keyspace* keyspace_for(kv::keyspace_id id, const reply_to& to);
   void maintain_memory();
+  void begin_moving_if_due();
   void report_full_tenants();
   void report_standbys();
   void follow_standing();

@@ -56,6 +56,7 @@ bool applier::run_steps() {
 
 std::size_t applier::proceed(std::size_t cost_max) {
   std::size_t cost = told_ ? 0 : tell(cost_max, !waiting_.empty());
+  bool has_moved = false;
   while (told_ && !drained() && cost < cost_max && !stopped_at_) {
     if (!steps_.empty() && !run_steps()) return cost_max;
     if (waiting_.empty()) break;
@@ -66,6 +67,9 @@ std::size_t applier::proceed(std::size_t cost_max) {
         cost += freed_at_once;
         continue;
       }
+      // Under load, the turns may never find the store between two commands.
+      if (store().is_moving() && !std::exchange(has_moved, true) && store().move_step(cost_max / 2))
+        cost += cost_max / 2;
       cost += 1 + e.payload().size() / 1024;
       if (!begin(e)) break;
     }
@@ -83,6 +87,14 @@ std::size_t applier::proceed(std::size_t cost_max) {
     cost += tell(std::max<std::size_t>(cost_max - std::min(cost, cost_max), 1), false);
   }
   return cost;
+}
+
+void applier::free_memory() {
+  while (store().compact_step(SIZE_MAX)) {
+  }
+  if (!store().pages().is_pass_due()) return;
+  store().begin_moving(store().pages().begin_pass());
+  store().move_step(SIZE_MAX);
 }
 
 /// A replay or a catch-up applies entries much faster than the turns free history. So each entry pays for its memory.

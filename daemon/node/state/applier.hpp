@@ -34,7 +34,7 @@ namespace quorumd::node {
 /// The replicated state of one keyspace. Only committed entries, in index order, and snapshots change it. An entry
 /// whose work grows with the state is applied in slices, so that the group continues meanwhile. Watchers hear of each
 /// change before the next entry begins. While compacted history waits to be freed, the store's memory does not grow,
-/// however fast entries come. Belongs to the group's loop.
+/// however fast entries come. While pages are emptied, that gets half of each slice. Belongs to the group's loop.
 class applier {
  public:
   /// The store of a tenant.
@@ -82,6 +82,8 @@ class applier {
   /// each KiB of its payload, and 1 for each record that it visits or frees. Stops for good before an entry that this
   /// version does not understand, because the state would differ from the other members'.
   std::size_t proceed(std::size_t cost_max);
+  /// For a replay without a loop: frees all compacted history, and empties the sparse pages. No reading may be open.
+  void free_memory();
   struct unknown_entry {
     log_index index;
     quorumd::term term;

@@ -109,7 +109,7 @@ std::string memory_budget::objection() const {
   const std::lock_guard lock(mutex_);
   if (free_bytes_without_history() != 0)
     return std::format("{} has nearly reached its memory limit, although the data fits. Reduce its load, or raise that "
-                       "limit. If it has no load, run `quorumd snapshot save` there and restart it",
+                       "limit",
                        has_exhausted_peer_ ? short_peer_ : own_name_);
   const std::uint64_t limit = least_limit_;
   return std::format("the cluster's data has reached the {} MiB that {} can hold within its memory limit of {} MiB; "

@@ -21,7 +21,7 @@ class log_and_list {
  public:
   explicit log_and_list(std::uint64_t seed)
       : random_(seed) {
-    for (int n = 0; n < 20; ++n) records_.push_back(record::make("key" + std::to_string(n)));
+    for (int n = 0; n < 20; ++n) records_.push_back(record::make(pages_, "key" + std::to_string(n)));
   }
 
   void change_some() {
@@ -69,7 +69,7 @@ class log_and_list {
     const std::string value(random_.below(200), 'v');
     version_parts parts{value, r.live() ? before.create() : now_, now_, 0, before.number() + 1, {}};
     if (r.live() && random_.below(4) == 0) parts = {.mod = now_};
-    version::owner next = version::make(parts, version_hash(r.key(), parts));
+    version::owner next = version::make(pages_, parts, version_hash(r.key(), parts));
     const superseded own = superseded::by(r.key(), before, *next, next->hash(r.key()));
     log_.push_back(now_, r, own, next->hash(r.key()));
     list_.push_back({now_, &r, total() + own});
@@ -93,6 +93,7 @@ class log_and_list {
   }
 
   sim::prng random_;
+  page_heap pages_;
   std::vector<record::owner> records_;
   change_log log_;
   std::deque<noted> list_;

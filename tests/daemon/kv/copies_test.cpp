@@ -117,6 +117,7 @@ TEST_CASE("the changes between two revisions turn one state into the other, in s
         change_one();
         if (back == 5000) m(compact{since + 10});
         m.s.compact_step(100);
+        move_some(m.s, 300);
       }
       const range_reply found = page.take_range().value();
       for (const key_value_view& one : found.kvs) {

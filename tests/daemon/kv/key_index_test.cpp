@@ -21,9 +21,10 @@ std::size_t found_in(const key_index& index, const std::deque<record::owner>& re
 } // namespace
 
 TEST_CASE("the index of a tree finds several keys at once, and no missing one") {
+  page_heap pages;
   std::deque<record::owner> records;
-  key_tree tree;
-  for (int i = 0; i < 5000; i += 2) tree.insert(*records.emplace_back(record::make(std::to_string(i))));
+  key_tree tree(pages);
+  for (int i = 0; i < 5000; i += 2) tree.insert(*records.emplace_back(record::make(pages, std::to_string(i))));
   key_index index;
   index.fill(tree);
   for (std::size_t i = 0; i < records.size(); ++i) {
@@ -37,11 +38,12 @@ TEST_CASE("the index of a tree finds several keys at once, and no missing one") 
 }
 
 TEST_CASE("the tables of the index stay small, and more than half full at any size") {
+  page_heap pages;
   std::deque<record::owner> records;
-  key_tree tree;
+  key_tree tree(pages);
   key_index grown;
   for (std::size_t n = 1; n <= 160'000; ++n) {
-    tree.insert(*records.emplace_back(record::make("key" + std::to_string(1'000'000 + n))));
+    tree.insert(*records.emplace_back(record::make(pages, "key" + std::to_string(1'000'000 + n))));
     grown.insert(*records.back());
     if (n < 80'000 || n % 40'000 != 0) continue;
     key_index filled;
@@ -54,14 +56,19 @@ TEST_CASE("the tables of the index stay small, and more than half full at any si
   }
   for (std::size_t i = 0; i < records.size(); i += 2) grown.erase(*records[i]);
   CHECK(found_in(grown, records) == records.size() / 2);
+  for (std::size_t i = 3; i < records.size(); i += 2)
+    if (i % 100 != 1) grown.erase(*records[i]);
+  CHECK(found_in(grown, records) == records.size() / 100);
+  CHECK(grown.slots() <= 4 * records.size() / 100);
 }
 
 TEST_CASE("keys whose hashes begin alike are all found, and take little more memory") {
+  page_heap pages;
   std::deque<record::owner> records;
   key_index index;
   for (std::size_t n = 0; records.size() < 8000; ++n)
     if (const std::string key = std::to_string(n); std::hash<std::string_view>{}(key) >> 57 == 0)
-      index.insert(*records.emplace_back(record::make(key)));
+      index.insert(*records.emplace_back(record::make(pages, key)));
   CHECK(found_in(index, records) == records.size());
   CHECK(index.slots() < 4 * records.size());
 }

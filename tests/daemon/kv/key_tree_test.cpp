@@ -18,12 +18,13 @@ struct both {
     record::owner r;
     bool live = false;
   };
-  key_tree tree;
+  page_heap pages;
+  key_tree tree{pages};
   std::map<std::string, known, std::less<>> map;
 
   void insert(const std::string& key) {
     if (map.contains(key)) return;
-    record::owner r = record::make(key);
+    record::owner r = record::make(pages, key);
     const key_tree::iterator at = tree.insert(*r);
     REQUIRE(at->key() == key);
     map[key].r = std::move(r);

@@ -195,6 +195,9 @@ struct transfer {
       , frozen(m)
       , expected(frozen.records()) {
     for (const auto& [id, l] : frozen.leases()) leases.push_back(l);
+    if (from.history_floor() != from.compacted())
+      std::erase_if(expected,
+                    [&](const record_view& r) { return r.tombstone() && r.mod_revision == from.compacted(); });
   }
 
   snapshot_cursor cursor;
@@ -268,9 +271,9 @@ struct told_of_leases final : lease_listener {
   }
 };
 
-/// Runs the same commands on two stores and the model. The first store applies them in slices, with reads, compaction
-/// and snapshots between the slices. The second applies them at once, frees nothing, and is sometimes replaced by a
-/// store from a snapshot of the first.
+/// Runs the same commands on two stores and the model. The first store applies them in slices, with reads, compaction,
+/// moves and snapshots between the slices. The second applies them at once, frees nothing, and is sometimes replaced by
+/// a store from a snapshot of the first.
 class run {
  public:
   explicit run(std::uint64_t seed)
@@ -361,6 +364,7 @@ class run {
     read();
     go_on_reading();
     if (random_.one_in(4)) freed_ += compact();
+    move_some(*a_, random_.below(12));
     move_snapshot();
   }
 
@@ -391,6 +395,7 @@ class run {
 
   int compact() {
     const std::uint64_t before = a_->held_bytes();
+    if (random_.one_in(8)) a_->the_compactor().forget_oldest_revision();
     (void)a_->compact_step(1 + random_.below(6));
     return a_->held_bytes() < before ? 1 : 0;
   }

@@ -92,7 +92,8 @@ class packing_walk {
       families_.push_back(source_.noise(200 + source_.below(source_.below(8) == 0 ? 100'000 : 3000)));
   }
 
-  void step(store& s) {
+  void step(store& s, bool moves = false) {
+    if (moves) move_some(s, source_.below(30));
     const std::string key = "k" + std::to_string(source_.below(40));
     const std::size_t choice = source_.below(40);
     if (choice == 0) {
@@ -400,6 +401,68 @@ TEST_CASE("in random runs, values read back, a snapshot never needs more memory,
     CHECK(s->held_bytes() == 1);
     CHECK(saved(*s) == 0);
   }
+}
+
+TEST_CASE("in random runs, values read back while they move, and moving them all takes no more memory") {
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    CAPTURE(seed);
+    packing_walk walk(seed);
+    store s(options{});
+    for (int n = 0; n != 300; ++n) walk.step(s, true);
+    {
+      snapshot_cursor c(s, snapshot_scope::packed);
+      CHECK(reloaded(c, [&] { walk.step(s, true); })->content_hash() == c.header().content_hash);
+    }
+    s.move_step(SIZE_MAX);
+    const std::uint64_t held_bytes = s.held_bytes();
+    move_some(s, SIZE_MAX);
+    CHECK(s.held_bytes() <= held_bytes);
+    walk.check(s);
+    REQUIRE(s.apply(s.applied().next(), delete_range{.key = "k", .range_end = "l"}).has_value());
+    compact_all(s);
+    s.the_compactor().forget_oldest_revision();
+    compact_all(s);
+    CHECK(s.pages().bytes() == 0);
+    CHECK(saved(s) == 0);
+  }
+}
+
+// Each value has a secret of its own in the place of its model's.
+TEST_CASE("in random runs, a snapshot has only the secrets that a read can return") {
+  constexpr std::size_t secret_bytes = 16;
+  std::size_t hidden = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    value_source source(seed);
+    const std::string model = source.noise(source.below(4) == 0 ? 70'000 : 1000);
+    const std::size_t place = source.below(model.size() - secret_bytes);
+    std::vector<std::string> secrets;
+    store s(options{});
+    const auto change = [&] {
+      const std::string key = "k" + std::to_string(source.below(8));
+      if (source.below(5) == 0)
+        (void)s.apply(s.applied().next(), delete_range{.key = key});
+      else
+        write(s, key,
+              std::string(model).replace(place, secret_bytes, secrets.emplace_back(source.noise(secret_bytes))));
+      if (source.below(6) == 0) (void)s.apply(s.applied().next(), compact{.revision = s.current().prev()});
+      (void)s.compact_step(source.below(4));
+    };
+    for (int n = 0; n != 60; ++n) change();
+
+    std::string readable;
+    for (snapshot_cursor c(s); !c.done();)
+      for (const record_view& r : c.next(SIZE_MAX)) readable += r.value;
+    std::string file;
+    for (snapshot_cursor c(s, snapshot_scope::packed); !c.done(); change())
+      for (const record_view& r : c.next(1)) file.append(r.base).append(r.value);
+    for (const std::string& secret : secrets) {
+      if (readable.contains(secret)) continue;
+      REQUIRE_FALSE(file.contains(std::string_view(secret).substr(4, 6)));
+      ++hidden;
+    }
+  }
+  CHECK(hidden > 500);
 }
 
 TEST_CASE("a member that loads a packed snapshot goes on packing like the one that wrote it") {

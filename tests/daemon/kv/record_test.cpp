@@ -15,8 +15,10 @@ using namespace quorumd::kv;
 
 namespace {
 
+page_heap pages;
+
 version::owner numbered(std::uint64_t n) {
-  return version::make({.value = std::to_string(n), .mod = revision(n), .number = n}, 0);
+  return version::make(pages, {.value = std::to_string(n), .mod = revision(n), .number = n}, 0);
 }
 
 } // namespace
@@ -24,7 +26,7 @@ version::owner numbered(std::uint64_t n) {
 TEST_CASE("a record keeps any number of versions in order") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     sim::prng random(seed);
-    const record::owner r = record::make("key");
+    const record::owner r = record::make(pages, "key");
     std::deque<std::uint64_t> expected;
     std::uint64_t next = 1;
     for (int phase = 0; phase < 40; ++phase) {
@@ -55,7 +57,7 @@ TEST_CASE("a record keeps any number of versions in order") {
 
 TEST_CASE("a short history keeps its order through deletions, undoing and compaction") {
   sim::prng random(1);
-  const record::owner r = record::make("key");
+  const record::owner r = record::make(pages, "key");
   std::deque<std::pair<std::uint64_t, bool>> expected; // the revision, and whether it is a tombstone
   for (std::uint64_t next = 1; next <= 20'000; ++next) {
     const std::uint64_t what = random.below(5);
@@ -63,7 +65,7 @@ TEST_CASE("a short history keeps its order through deletions, undoing and compac
       r->push(numbered(next));
       expected.emplace_back(next, false);
     } else if (what == 1 && r->live()) {
-      r->push_tombstone(revision(next), 7);
+      r->push_tombstone(pages, revision(next), 7);
       expected.emplace_back(next, true);
     } else if (what == 2) {
       r->pop_newest();
@@ -86,7 +88,7 @@ TEST_CASE("a version returns its parts and its hash, whatever the size of its va
       for (const std::uint64_t number : {std::uint64_t{1}, std::uint64_t{4}, UINT64_MAX}) {
         const std::string value(bytes, 'v');
         const version_parts parts{value, revision(number == 1 ? 9 : 2), revision(9), UINT32_MAX, number, lease};
-        const version::owner v = version::make(parts, version_hash("key", parts));
+        const version::owner v = version::make(pages, parts, version_hash("key", parts));
         REQUIRE(v->create() == parts.create);
         REQUIRE(v->number() == number);
         REQUIRE(v->stored() == value);
@@ -102,7 +104,7 @@ TEST_CASE("a version returns its parts and its hash, whatever the size of its va
 TEST_CASE("a record without versions is not live, and keeps a key of any length") {
   for (std::size_t bytes = 0; bytes < 40; ++bytes) {
     const std::string key(bytes, 'k');
-    const record::owner r = record::make(key);
+    const record::owner r = record::make(pages, key);
     r->push(numbered(1));
     CHECK(r->live());
     r->pop_newest();
@@ -115,7 +117,7 @@ TEST_CASE("a record without versions is not live, and keeps a key of any length"
 
 // Moving them would delay everything else, by 13 ms for a key with 100,000 versions.
 TEST_CASE("a key with many versions does not move them when it gets more") {
-  const record::owner r = record::make("key");
+  const record::owner r = record::make(pages, "key");
   std::uint64_t n = 0;
   while (n < 1000) r->push(numbered(++n));
   const version* const first = &(*r)[0];

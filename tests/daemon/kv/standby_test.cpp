@@ -127,6 +127,7 @@ class replication_trial {
 
   void disturb() {
     (void)target_->compact_step(below(4));
+    move_some(*target_, below(8));
     if (snapshots_.size() < 3 && below(6) == 0) snapshots_.push_back(std::make_unique<slow_snapshot>(*target_));
     std::erase_if(snapshots_, [this](const auto& s) { return below(4) == 0 && s->advance() != nullptr; });
   }

@@ -57,4 +57,10 @@ struct machine {
   }
 };
 
+/// Takes a step of a pass that moves everything, and begins one if none runs.
+inline void move_some(store& s, std::size_t visits_max) {
+  if (!s.is_moving()) s.begin_moving(s.pages().begin_pass(page_heap::extent::all_pages));
+  s.move_step(visits_max);
+}
+
 } // namespace quorumd::kv::test

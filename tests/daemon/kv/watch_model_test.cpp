@@ -263,6 +263,7 @@ class watching : public watch_sink {
       break;
     case 5:
       (void)store_->compact_step(1 + below(5));
+      move_some(*store_, SIZE_MAX);
       break;
     case 6:
       if (!store_->busy() && one_in(8)) reload();

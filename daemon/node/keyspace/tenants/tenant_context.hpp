@@ -15,7 +15,6 @@ class keyspace_scheduler;
 struct tenant_context {
   const turn_context& turn;
   keyspace_options options;
-  kv::options store;
   password_hasher* passwords;
   pending_table& pending;
   apply_queues& queues;

@@ -76,7 +76,8 @@ void tenant_table::maintain() {
 
 void tenant_table::change_catalog(entry e) {
   tenant* list = get(kv::catalog_keyspace);
-  if (list == nullptr) list = &add({}, {.id = kv::catalog_keyspace, .store = new_catalog_store(context_.store)});
+  if (list == nullptr)
+    list = &add({}, {.id = kv::catalog_keyspace, .store = new_catalog_store(context_.root.store().the_options())});
   const log_index index = e.index();
   const catalog::subjects changed = catalog::subjects_of(e.payload());
   keyspace& k = list->the_keyspace();
@@ -95,7 +96,8 @@ void tenant_table::follow(const std::string& name, log_index index) {
   const auto known = names_.find(name);
   const auto wanted = listed().find(name);
   if (known == names_.end() && wanted)
-    publish(add(wanted->record, {.id = wanted->id, .store = new_tenant_store(context_.store, wanted->record)}));
+    publish(add(wanted->record,
+                {.id = wanted->id, .store = new_tenant_store(context_.root.store().the_options(), wanted->record)}));
   else if (wanted)
     change(*known->second, wanted->record, index);
   else if (known != names_.end())
@@ -124,7 +126,8 @@ void tenant_table::change(tenant& t, const client::keyspace_record& to, log_inde
 
 /// If the parts are damaged, they stay, and so does the offset 0.
 void tenant_table::build(tenant& t, log_index index) {
-  const auto reader = std::make_shared<part_reader>(context_.store, t.record().settings.quota_bytes);
+  const auto reader =
+      std::make_shared<part_reader>(context_.root.store().the_options(), t.record().settings.quota_bytes);
   context_.queues.at(t.keyspace_id(), index, [this, &k = t.the_keyspace(), reader] {
     kv::store& parts = k.state_to_change().store();
     release_from_snapshot(parts, context_.queues);

@@ -12,6 +12,7 @@ namespace quorumd::node {
 namespace {
 constexpr std::size_t freed_max = 512;      // changes in one turn
 constexpr std::size_t compaction_step = 16; // changes between two looks at the clock: a value may be large
+constexpr std::size_t moving_step = 128;    // keys and versions, likewise. Most of them stay
 constexpr auto urgent_freeing = std::chrono::milliseconds(2); // as long as a turn applies entries
 // In sixteenths of the quota and of the memory.
 constexpr std::uint64_t usual_grace_share = 12;
@@ -129,15 +130,21 @@ void history_limits::retain_recent(coro::time_point now, bool has_watchers) {
 }
 
 bool history_limits::free_some(coro::duration at_most) {
-  if (!state_.store().compact_step(0)) return false;
+  kv::store& store = state_.store();
+  // Keys that the compacted revision deleted are history too, but no compaction can reach them before the next write.
+  const std::uint64_t deleted_bytes = store.the_compactor().deleted_bytes();
+  if (deleted_bytes > kv::history_bytes_least && deleted_bytes > memory_->history_bytes_max())
+    store.the_compactor().forget_oldest_revision();
+  const auto has_work = [&store] { return store.compact_step(0) || (store.is_moving() && !store.busy()); };
+  if (!has_work()) return false;
   const bool is_urgent = memory_->heap().is_short();
   const coro::time_point until = loop_.now() + (is_urgent ? urgent_freeing : at_most);
   for (std::size_t freed = 0; is_urgent || freed < freed_max; freed += compaction_step) {
-    if (!state_.store().compact_step(compaction_step)) return false;
+    if (!store.compact_step(compaction_step) && !store.move_step(moving_step)) break;
     loop_.worked(compaction_step);
     if (loop_.now() >= until) break;
   }
-  return true;
+  return has_work();
 }
 
 } // namespace quorumd::node

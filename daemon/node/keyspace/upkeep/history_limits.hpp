@@ -50,7 +50,8 @@ class history_limits {
   /// A store that is short of space compacts even its newest revisions. A watcher may need a round trip or a turn to
   /// get them. So this member retains each revision for some seconds while it has watchers, and memory.
   void retain_recent(coro::time_point now, bool has_watchers);
-  /// Frees some of what was compacted, for that long at most, unless memory is short. Whether more remains.
+  /// Frees some of what was compacted, and then empties sparse pages. It takes that long at most, unless memory is
+  /// short. Whether more remains.
   [[nodiscard]] bool free_some(coro::duration at_most);
   /// This node no longer leads.
   void stop_leading() {

@@ -309,7 +309,7 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
     blocks_->next(block_, policy_.slice_bytes);
     turn_.stages.metrics().snapshot_slice.record(turn_.loop.now() - slice_begun);
     turn_.loop.worked(blocks_->visits());
-    if (block_.bytes().empty()) { // all visited keys are newer than the snapshot
+    if (block_.bytes().empty()) { // the cursor has visited keys, but yielded none
       co_await turn_.loop.yield();
       continue;
     }

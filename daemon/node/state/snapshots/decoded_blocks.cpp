@@ -24,18 +24,18 @@ void decoded_blocks::assign(std::span<const std::byte> block) {
   blocks_.front().assign(block.begin(), block.end());
 }
 
-void decoded_blocks::decode() {
+void decoded_blocks::decode(kv::page_heap& pages) {
   sections_.clear();
   outcome_ = {};
   for (std::size_t i = 0; i != count_ && outcome_; ++i) {
     if (are_compressed_ && !decompressor_.decompress(blocks_[i]))
       outcome_ = wire::codec_error(wire::codec_errc::packing, "a block cannot be decompressed");
     else
-      outcome_ = decode(blocks_[i]);
+      outcome_ = decode(pages, blocks_[i]);
   }
 }
 
-wire::decoded<void> decoded_blocks::decode(std::span<const std::byte> block) {
+wire::decoded<void> decoded_blocks::decode(kv::page_heap& pages, std::span<const std::byte> block) {
   while (!block.empty()) {
     const auto view = kv::take_snapshot_section(block);
     if (!view) return view.error();
@@ -48,7 +48,9 @@ wire::decoded<void> decoded_blocks::decode(std::span<const std::byte> block) {
       return wire::codec_error(wire::codec_errc::malformed, "a plain snapshot has packed values");
     if (is_packed)
       if (auto decoded = kv::decode_snapshot_packed_records(view->body, views_); !decoded) return decoded;
-    sections_.push_back({*view, {views_.begin(), views_.end()}});
+    std::vector<kv::prepared_record>& records = sections_.emplace_back(*view).records;
+    records.reserve(views_.size());
+    for (const kv::record_view& r : views_) records.emplace_back(pages, r);
   }
   return {};
 }

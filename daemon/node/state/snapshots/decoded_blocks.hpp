@@ -27,13 +27,14 @@ class decoded_blocks {
   /// Replaces the blocks by a copy of this one.
   void assign(std::span<const std::byte> block);
 
-  void decode();
+  /// The records' values go into that heap.
+  void decode(kv::page_heap& pages);
   /// The sections before the first malformed one. They have views of the blocks.
   [[nodiscard]] std::span<section> sections() { return sections_; }
   [[nodiscard]] const wire::decoded<void>& outcome() const { return outcome_; }
 
  private:
-  [[nodiscard]] wire::decoded<void> decode(std::span<const std::byte> block);
+  [[nodiscard]] wire::decoded<void> decode(kv::page_heap& pages, std::span<const std::byte> block);
 
   std::vector<std::vector<std::byte>> blocks_;
   std::size_t count_ = 0; ///< later blocks are buffers for reuse

@@ -29,7 +29,7 @@ storage::result<bool> state_builder::read_on(storage::snapshot_reader& reader, s
     more = blocks.read(reader, until);
     return true;
   };
-  const auto decode = [](decoded_blocks& blocks) { blocks.decode(); };
+  const auto decode = [this](decoded_blocks& blocks) { blocks.decode(*options_.pages); };
   const auto build = [&](decoded_blocks& blocks) {
     taken = take(blocks);
     return taken.has_value();
@@ -53,7 +53,7 @@ storage::result<applier::state> state_builder::read_all(storage::snapshot_reader
 storage::result<void> state_builder::take(std::span<const std::byte> block) {
   decoded_blocks& one = slots_.front();
   one.assign(block);
-  one.decode();
+  one.decode(*options_.pages);
   return take(one);
 }
 

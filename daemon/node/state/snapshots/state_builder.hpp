@@ -22,10 +22,10 @@ inline constexpr kv::restoration as_outline{.as_of = {}, .outline = true};
 /// Blocking. Discard it after an error. `corrupt` and `version` (written by a later version) name the file.
 class state_builder {
  public:
-  /// So many threads decode the blocks of a file, including the caller's.
+  /// So many threads decode the blocks of a file, including the caller's. All stores share one heap.
   explicit state_builder(const kv::restoration& how = {}, const kv::options& store = {}, std::size_t threads = 1)
       : how_(how)
-      , options_(store)
+      , options_(kv::with_pages(store))
       , slots_(threads) {}
 
   /// Reads the next blocks, about so many bytes. Whether there are more.

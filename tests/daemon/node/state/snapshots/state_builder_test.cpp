@@ -84,6 +84,7 @@ TEST_CASE("only a packed snapshot may have packed values") {
   state_blocks source(store, membership(), kv::snapshot_scope::packed);
   blocks all;
   while (!source.done()) all.push_back(block_of([&](wire::byte_buffer& b) { source.next(b, 1 << 20); }));
+  std::erase_if(all, [](const auto& block) { return block.empty(); }); // from the scan of the bases
   CHECK(build(all).error().code == storage::error_code::corrupt);
   CHECK_FALSE(state_builder().take(all.front()).has_value());
   const applier::state built = build(all, true).value();
